@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -90,6 +91,25 @@ func (s servedRepo) forwardSubmission(
 	out, err := askDelegates(ctx, s, explainNodeError(replica.ErrNoSeat), ask)
 	if err == nil && out.Reached(repo.UntilFinal, true) && !out.Block.IsZero() {
 		s.awaitBlock(ctx, r, out.Branch, out.Block)
+	}
+	return out, err
+}
+
+// forwardFollow asks the delegates for the status of a batch. Until a block has it, only the one that has
+// accepted it can tell.
+func (s servedRepo) forwardFollow(
+	ctx context.Context, r *repo.Repo, name ref.Name, batch object.Hash, until repo.Until,
+) (repo.SubmitResult, error) {
+	var unknown error
+	out, err := s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) {
+		out, err := to.Submission(ctx, name, batch, until)
+		if errors.Is(err, repo.ErrNoSubmission) {
+			unknown, err = err, replica.ErrNoSeat // so that the next is asked
+		}
+		return out, err
+	})
+	if errors.Is(err, replica.ErrNoSeat) {
+		err = cmp.Or(unknown, err)
 	}
 	return out, err
 }

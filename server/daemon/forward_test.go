@@ -19,6 +19,7 @@ import (
 	"aergo/net/peer"
 	"aergo/net/transfer"
 	"aergo/repo"
+	"aergo/repo/object"
 )
 
 // addReadOnlyNode adds and starts a node that has no seat and may only read.
@@ -124,4 +125,22 @@ func TestANodeWithoutASeatPassesManySubmissionsOnTogether(t *testing.T) {
 		})
 	}
 	calls.Wait()
+}
+
+func TestANodeWithoutASeatFindsTheDelegateThatHasABatch(t *testing.T) {
+	t.Parallel()
+	ctx, l := t.Context(), newCluster(t, 3)
+	l.addReadOnlyNode("side")
+	mine := l.clone("d0", "side")
+
+	for _, name := range []string{"d0", "d1", "d2"} {
+		accepted, err := l.node(name).repo.Submit(ctx, repotest.Draft(t, mine, "master", repotest.PutLine(name, 1)))
+		must.Do(t, err)
+		if out, err := mine.Followed(ctx, "origin", "master", accepted.Batch, repo.UntilFinal); err != nil || out.State != repo.SubmissionFinal {
+			t.Errorf("a batch at %s comes to %+v, %v", name, out, err)
+		}
+	}
+	if _, err := mine.Followed(ctx, "origin", "master", object.Hash{1}, repo.UntilFinal); !errors.Is(err, repo.ErrNoSubmission) {
+		t.Errorf("an unknown batch: %v", err)
+	}
 }

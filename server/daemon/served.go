@@ -297,9 +297,7 @@ func (s servedRepo) Reinstate(ctx context.Context, from repo.Source, req exchang
 func (s servedRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
 	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		if s.isObserver(ctx, r) {
-			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) {
-				return to.Submission(ctx, name, batch, until)
-			})
+			return s.forwardFollow(ctx, r, name, batch, until)
 		}
 		return r.Submission(ctx, name, batch, until)
 	})
