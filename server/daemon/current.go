@@ -67,14 +67,22 @@ func (n *networkSet) findDoubt(name string) string {
 // firstAnswerWait is how long a command waits for a node that has just started to hear from the delegates.
 const firstAnswerWait = 3 * time.Second
 
+// awaitFirstAnswer lets a node catch up that has just started and reaches the delegates. It reports whether
+// it has waited.
+func (n *networkSet) awaitFirstAnswer(ctx context.Context, name string) bool {
+	m, watcher := n.lookup(name), n.monitorOf(name)
+	if m == nil || m.node.IsConfirmed() || watcher == nil || watcher.IsCutOff() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, firstAnswerWait)
+	defer cancel()
+	_ = m.node.AwaitCurrent(ctx) // the caller reports that the node is behind
+	return true
+}
+
 // warnIfBehind tells the user of a command if the node may lack final commits.
 func (d *delegatedRepo) warnIfBehind(ctx context.Context) {
-	node, watcher := d.member.node, d.daemon.networks.monitorOf(d.name)
-	if !node.IsConfirmed() && watcher != nil && !watcher.IsCutOff() {
-		ctx, cancel := context.WithTimeout(ctx, firstAnswerWait)
-		defer cancel()
-		_ = node.AwaitCurrent(ctx) // a failure leads to the warning
-	}
+	d.daemon.networks.awaitFirstAnswer(ctx, d.name)
 	if why, note := d.daemon.networks.findDoubt(d.name), d.Inside().Opts.Note; why != "" && note != nil {
 		note(why)
 	}

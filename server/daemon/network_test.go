@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-git/go-billy/v5/osfs"
 
@@ -341,5 +342,26 @@ func (l *cluster) awaitSeated() {
 	l.t.Helper()
 	for _, name := range l.names {
 		must.Become(l.t, name+" takes part", func() bool { m := l.daemons[name].networks.lookup("stock"); return m != nil && m.node.Seated() })
+	}
+}
+
+func TestRestartedNodeCatchesUpBeforeItIsCalledReady(t *testing.T) {
+	t.Parallel()
+	l := newCluster(t, 4)
+	l.awaitSeated()
+	l.stopNode("d3")
+	l.push("d0")
+	must.Become(t, "the others agree", func() bool { return l.heads("d1") == l.heads("d0") && l.heads("d2") == l.heads("d0") })
+	l.startNode("d3")
+
+	var took time.Duration
+	must.Become(t, "d3 is ready", func() bool {
+		began := time.Now()
+		info, err := l.daemons["d3"].networks.info(t.Context(), "stock", l.node("d3").repo)
+		took = time.Since(began)
+		return err == nil && info.Ready()
+	})
+	if here, there := l.heads("d3"), l.heads("d0"); here != there && took < firstAnswerWait {
+		t.Errorf("d3 has %s, and d0 %s", here, there)
 	}
 }

@@ -14,10 +14,15 @@ import (
 // info returns the status of a repository's network. The status is complete only if the daemon runs a node of
 // the network, or is trying to.
 func (n *networkSet) info(ctx context.Context, name string, r *repo.Repo) (repo.NetworkInfo, error) {
-	if m := n.monitorOf(name); m != nil {
+	m := n.monitorOf(name)
+	if m == nil {
+		return r.Network(ctx)
+	}
+	info, err := m.Info(ctx, r)
+	if err == nil && n.awaitFirstAnswer(ctx, name) { // until then, a node that is behind seems to be at rest
 		return m.Info(ctx, r)
 	}
-	return r.Network(ctx)
+	return info, err
 }
 
 // observeSubmission shows a peer's submission to the monitor of the repository's network, if there is one.
