@@ -26,8 +26,8 @@ const (
 	minSecretBytes = 8
 )
 
-// Settings holds the contents of an agent's configuration file. docs/operating/outside-data.md describes each
-// setting.
+// Settings holds the contents of an agent's configuration file. docs/operating/outside-data.md and
+// contrib/agent.toml describe them.
 type Settings struct {
 	Identity      string
 	Remote        *string
