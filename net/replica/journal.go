@@ -69,8 +69,8 @@ type journalEntry struct {
 //
 // The frames are those of package [wal]. A payload is [1, tree, history, opening, roll] for the base, and
 // [1, [[kind, data, content, roll], ...]] for entries. An opening or roll that is absent is empty, and is
-// left out at the end of its array. Entries by which final heads move are [2, heads, [...]]. The node does not
-// read these heads, but others need them after a loss of power; see [plumbing.JournalHeads].
+// left out at the end of its array. Entries by which final heads move are [2, heads, [...]]. The node does
+// not read these heads, but others need them after a loss of power; see [plumbing.JournalHeads].
 type journal struct {
 	fs        billy.Filesystem
 	file      billy.File
@@ -178,12 +178,15 @@ func (e *journalEntry) append(b []byte) []byte {
 // file. The error wraps object.ErrMalformed.
 func readEntries(payload []byte) (entries []journalEntry, heads []byte, _ error) {
 	r := object.NewReader(payload)
-	if items := r.Array(3); items == 3 {
+	switch items := r.Array(3); items {
+	case 2:
+		r.Version(wireVersion)
+	case 3:
 		r.Version(plumbing.JournalHeads)
 		if heads = r.Bytes(maxFrameBytes); len(heads) == 0 {
 			r.Fail("no heads")
 		}
-	} else if r.Version(wireVersion); items != 2 {
+	default:
 		r.Fail("frame of %d elements", items)
 	}
 	for range r.Array(fullFrameBytes) {

@@ -116,7 +116,8 @@ func TestRunOfBlocksIsOneOperation(t *testing.T) {
 	})
 }
 
-// The journal can be several blocks ahead of the refs. A branch follows it only as far as its Directory reaches.
+// The journal can be several blocks ahead of the refs. A branch follows it only as far as its Directory
+// reaches.
 func TestBranchFollowsTheJournalUpToAChangeOfTheDirectory(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorldWithEngine(t, directory.Instant, 1)

@@ -16,8 +16,8 @@ import (
 	"aergo/repo/store"
 )
 
-// RecordFinalOutcomes records the outcomes of locally accepted batches, after the final heads of some branches
-// have moved. A batch has an outcome once a final block has decided it, or no later block can include it.
+// RecordFinalOutcomes records the outcomes of locally accepted batches, after some final heads have
+// moved. A batch has an outcome once a final block has decided it, or no later block can include it.
 // RecordFinalOutcomes also drops the relayed batches that are in the new final blocks.
 func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []plumbing.RefEdit[ref.Branch]) error {
 	for _, e := range moved {

@@ -10,8 +10,8 @@ import (
 )
 
 // Every final block wakes all callers that wait for one. So that they need not read the branch and the inbox
-// each time, a node keeps the status of its newest submissions in [Pool.recent]: accepted, or final. The entry
-// is nil in any other case, and callers then look the status up.
+// each time, a node keeps the status of its newest submissions in [Pool.recent]: accepted, or final. The
+// entry is nil in any other case, and callers then look the status up.
 
 // maxRecent is the number of statuses that a node keeps.
 const maxRecent = 1 << 12

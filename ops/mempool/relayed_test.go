@@ -93,10 +93,12 @@ func TestRelayedBatchesWaitForTheirBranch(t *testing.T) {
 	m.addOwn("master", []*branch.AcceptedBatch{{Batch: branch.Batch{ID: object.Hash{1}, Batch: &object.Batch{}}}})
 	entries := []object.Entry{{Batch: object.Hash{1}}, {Batch: object.Hash{2}}}
 
-	if m.forgetFinal("draft", entries); m.IsEmpty() {
+	m.forgetFinal("draft", entries)
+	if m.IsEmpty() {
 		t.Error("a block of another branch has dropped the batch")
 	}
-	if m.forgetFinal("master", entries); !m.IsEmpty() {
+	m.forgetFinal("master", entries)
+	if !m.IsEmpty() {
 		t.Error("a block of its branch has not dropped the batch")
 	}
 }

@@ -76,11 +76,14 @@ func (c *Change) appendBlock(ctx context.Context) error {
 func (r *Repository) logBlocks(ctx context.Context, entry *oplog.Entry) error {
 	logged := movedBranch(entry)
 	now, err := r.newestFinal(ctx, logged)
-	if err == nil {
-		err = r.restoreBranch(ctx, now)
-	}
-	if err != nil || now == logged {
+	if err != nil {
 		return err
+	}
+	if err := r.restoreBranch(ctx, now); err != nil {
+		return err
+	}
+	if now == logged {
+		return nil
 	}
 	entry.Time, entry.Refs = r.Opts.Clock().UTC(), nil
 	appendChange(&entry.Refs, "branches/"+string(now.Name), logged, now)
@@ -101,26 +104,30 @@ func (r *Repository) newestFinal(ctx context.Context, b ref.Branch) (ref.Branch,
 	if err != nil {
 		return b, err
 	}
-	l, newest, err := r.LedgerAndBlock(ctx, b.Head)
+	l, err := r.Ledger(ctx)
 	if err != nil {
 		return b, err
 	}
 
-	for _, id := range append(heads, stored.Head) {
+	reached, height := []object.Hash{b.Head, stored.Head}, uint64(0)
+	for _, id := range append(heads, reached...) {
 		head, err := l.Block(ctx, id)
-		if err := Ignore(err, store.ErrNotFound); err != nil { // a node that catches up fetches the blocks later
+		if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrCorrupt) { // the node fetches it again
+			continue
+		}
+		if err != nil {
 			return b, err
 		}
 		// A block that cites a later Directory must wait until the node has moved that too.
-		if err == nil && head.Height > newest.Height && (id == stored.Head || head.Directory == l.Directory.ID) {
-			newest, b.Head = head, id
+		if head.Height > height && (slices.Contains(reached, id) || head.Directory == l.Directory.ID) {
+			height, b.Head = head.Height, id
 		}
 	}
 	return b, nil
 }
 
-// journaledHeads returns the final heads of a branch that the journal names. It stops at any damage, which the
-// node reports.
+// journaledHeads returns the final heads of a branch that the journal names. It stops at any damage, which
+// the node reports.
 func (r *Repository) journaledHeads(branch object.Hash) (heads []object.Hash, _ error) {
 	data, err := crypt.SalvageFile(r.FS, path.Join(NetworkFolder, JournalFile))
 	for payload, size := wal.Next(data); payload != nil; payload, size = wal.Next(data) {
