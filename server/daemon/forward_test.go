@@ -134,7 +134,8 @@ func TestANodeWithoutASeatFindsTheDelegateThatHasABatch(t *testing.T) {
 	mine := l.clone("d0", "side")
 
 	for _, name := range []string{"d0", "d1", "d2"} {
-		accepted, err := l.node(name).repo.Submit(ctx, repotest.Draft(t, mine, "master", repotest.PutLine(name, 1)))
+		s := repotest.Resign(t, "d0", repotest.Draft(t, mine, "master", repotest.PutLine(name, 1)), func(*object.Batch) {})
+		accepted, err := l.node(name).repo.Submit(ctx, s)
 		must.Do(t, err)
 		if out, err := mine.Followed(ctx, "origin", "master", accepted.Batch, repo.UntilFinal); err != nil || out.State != repo.SubmissionFinal {
 			t.Errorf("a batch at %s comes to %+v, %v", name, out, err)

@@ -46,6 +46,7 @@ func newCluster(t testing.TB, n int) *cluster {
 	l := newMachines(t, make([]io.Reader, n)...)
 	l.foundNetwork()
 	l.startAll()
+	l.awaitSeated() // on busy cores, joining can take longer than a first statement waits
 	return l
 }
 
