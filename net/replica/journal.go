@@ -183,7 +183,8 @@ func readEntries(payload []byte) (entries []journalEntry, heads []byte, _ error)
 		r.Version(wireVersion)
 	case 3:
 		r.Version(plumbing.JournalHeads)
-		if heads = r.Bytes(maxFrameBytes); len(heads) == 0 {
+		heads = r.Bytes(maxFrameBytes)
+		if len(heads) == 0 {
 			r.Fail("no heads")
 		}
 	default:
