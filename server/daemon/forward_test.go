@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/go-git/go-billy/v5/osfs"
 
@@ -18,6 +19,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/net/peer"
 	"aergo/net/transfer"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -135,9 +137,12 @@ func TestANodeWithoutASeatFindsTheDelegateThatHasABatch(t *testing.T) {
 
 	for _, name := range []string{"d0", "d1", "d2"} {
 		s := repotest.Resign(t, "d0", repotest.Draft(t, mine, "master", repotest.PutLine(name, 1)), func(*object.Batch) {})
-		accepted, err := l.node(name).repo.Submit(ctx, s)
-		must.Do(t, err)
-		if out, err := mine.Followed(ctx, "origin", "master", accepted.Batch, repo.UntilFinal); err != nil || out.State != repo.SubmissionFinal {
+		must.Do(t, mempool.Retry(ctx, 10*time.Minute, func(*mempool.BusyError) {}, func() error {
+			_, err := l.node(name).repo.Submit(ctx, s)
+			return err
+		}))
+		batch := object.Sum(s.Batch)
+		if out, err := mine.Followed(ctx, "origin", "master", batch, repo.UntilFinal); err != nil || out.State != repo.SubmissionFinal {
 			t.Errorf("a batch at %s comes to %+v, %v", name, out, err)
 		}
 	}

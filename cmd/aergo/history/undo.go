@@ -73,7 +73,7 @@ command that reverses the change.`,
 			case given && len(args) > 0:
 				return cli.Usagef("give only one: aergo undo N, or aergo undo --to NUMBER", "undo: N and --to cannot be used together")
 			case len(args) == 0 && !given:
-				req.Count = 1
+				return a.WithRepository(c.Context(), func(r repo.API) error { return a.undo(c.Context(), r) })
 			case len(args) > 0:
 				n, err := strconv.ParseUint(args[0], 10, 32)
 				if err != nil || n == 0 {
@@ -81,18 +81,30 @@ command that reverses the change.`,
 				}
 				req.Count = n
 			}
-			return a.WithRepository(c.Context(), func(r repo.API) error { return a.undo(c.Context(), r, req) })
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.undoMany(c.Context(), r, req) })
 		},
 	}
 	c.Flags().Uint64Var(&to, "to", 0, "return to the state after operation `OP` of aergo op log")
 	return c
 }
 
-func (a Commands) undo(ctx context.Context, r repo.API, req repo.UndoRequest) error {
+func (a Commands) undo(ctx context.Context, r repo.API) error {
+	e, err := r.Undo(ctx)
+	if err != nil {
+		return err
+	}
+	return a.printUndone([]oplog.Entry{e})
+}
+
+func (a Commands) undoMany(ctx context.Context, r repo.API, req repo.UndoRequest) error {
 	undone, err := r.UndoMany(ctx, req)
 	if err != nil {
 		return err
 	}
+	return a.printUndone(undone)
+}
+
+func (a Commands) printUndone(undone []oplog.Entry) error {
 	for _, e := range undone {
 		if err := a.UI.Result(operationShape(e), "Undid operation %s: %s\n", cli.Number(e.N), commandLine(e)); err != nil {
 			return err
