@@ -9,3 +9,16 @@ func Map[E, R any](all []E, fn func(E) R) []R {
 	}
 	return results
 }
+
+// Merge appends b to a, so that the result is sorted if both are. b must not share memory with a.
+func Merge[E any](a, b []E, compare func(x, y E) int) []E {
+	i := len(a) - 1
+	a = append(a, b...)
+	for j := len(b) - 1; j >= 0; j-- {
+		for ; i >= 0 && compare(a[i], b[j]) > 0; i-- {
+			a[i+j+1] = a[i]
+		}
+		a[i+j+1] = b[j]
+	}
+	return a
+}

@@ -1,6 +1,7 @@
 package lists
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"testing"
@@ -15,5 +16,18 @@ func TestMapKeepsTheOrder(t *testing.T) {
 func TestMapOfNothingIsNotNil(t *testing.T) {
 	if got := Map(nil, strconv.Itoa); got == nil || len(got) > 0 {
 		t.Errorf("got %#v", got)
+	}
+}
+
+func TestMergeSortsLikeSort(t *testing.T) {
+	for split := range 1 << 6 { // every way to deal six elements
+		var parts [2][]int
+		all := []int{1, 2, 2, 3, 5, 8}
+		for i, n := range all {
+			parts[split>>i&1] = append(parts[split>>i&1], n)
+		}
+		if got := Merge(slices.Clone(parts[0]), parts[1], cmp.Compare[int]); !slices.Equal(got, all) {
+			t.Errorf("%v and %v give %v", parts[0], parts[1], got)
+		}
 	}
 }

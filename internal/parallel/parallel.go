@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"aergo/internal/lists"
 )
 
 // For calls fn for each i from 0 to n-1, on at most workers goroutines, including the caller's. The argument
@@ -81,19 +83,10 @@ func Sort[T any](workers int, all []T, compare func(a, b T) int) {
 		slices.SortFunc(all, compare)
 		return
 	}
-	low, high := slices.Clone(all[:len(all)/2]), all[len(all)/2:]
+	low, high := all[:len(all)/2], slices.Clone(all[len(all)/2:])
 	var group sync.WaitGroup
 	group.Go(func() { Sort(workers/2, low, compare) })
 	Sort(workers-workers/2, high, compare)
 	group.Wait()
-
-	// Merge the copy of the lower half with the upper half, which is still in all. The write position never
-	// passes the read position in high, and once low is used up, the rest of high is already in place.
-	for at := 0; len(low) > 0; at++ {
-		if len(high) > 0 && compare(high[0], low[0]) < 0 {
-			all[at], high = high[0], high[1:]
-		} else {
-			all[at], low = low[0], low[1:]
-		}
-	}
+	lists.Merge(low, high, compare) // fills all, which low has as its capacity
 }
