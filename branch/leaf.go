@@ -105,7 +105,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 		apply = (*stage).applyReserved
 	}
 
-	if err := s.runtime.Run(it.tx, it.dict, txView, span.mergeContext(it.index, &h.mergeContext), &h.out); err != nil {
+	if err := s.runtime.Run(it.tx, it.dict, txView, span.mergeContext(it.index, it.ruling, &h.mergeContext), &h.out); err != nil {
 		return err
 	}
 	if len(h.out.Effects) > 0 {

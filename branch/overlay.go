@@ -259,7 +259,7 @@ func (d *Overlay) Put(k, row []byte) { d.set(string(k), dirtyrows.Row{Data: row,
 // Run runs tx, a transaction of the [Span] span, in the same way as it will run in a block. If keep is set,
 // the transaction's changes are applied to the overlay. The outcome is valid until the next call.
 func (d *Overlay) Run(span *Span, index uint64, tx *object.Transaction, dict any, keep bool) (*execution.Outcome, error) {
-	err := d.run(tx, dict, span.mergeContext(index, &execution.MergeContext{}), &d.out)
+	err := d.run(tx, dict, span.mergeContext(index, span.ruling(index), &execution.MergeContext{}), &d.out)
 	if err == nil && keep && len(d.out.Effects) > 0 {
 		d.commitEffects(&d.out)
 	}

@@ -334,7 +334,7 @@ func (s *stage) runPlain(span *Span, i int, h *workerState) error {
 	h.plain.author = authorOf(&span.Batch)
 	h.out.Reset()
 	h.out.HasDeltas = false
-	if err := s.runtime.Run(it.tx, it.dict, &h.plain, span.mergeContext(it.index, &h.mergeContext), &h.out); err != nil {
+	if err := s.runtime.Run(it.tx, it.dict, &h.plain, span.mergeContext(it.index, it.ruling, &h.mergeContext), &h.out); err != nil {
 		return err
 	}
 

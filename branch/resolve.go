@@ -119,14 +119,14 @@ func (r *ResolverSession) Close() error {
 }
 
 // mergeContext fills m with the information that a merge supplies for running one of the transactions in s,
-// given by its index in the batch. It returns m, or nil if the transactions in s are not part of a merge or
-// replay.
-func (s *Span) mergeContext(index uint64, m *execution.MergeContext) *execution.MergeContext {
+// given by its index in the batch and its ruling. It returns m, or nil if the transactions in s are not part
+// of a merge or replay.
+func (s *Span) mergeContext(index uint64, ruling *execution.Ruling, m *execution.MergeContext) *execution.MergeContext {
 	isMoved := s.Merged || s.Replayed
 	if !isMoved && s.Settled == nil && s.Resolving == nil && s.Reconciled == nil {
 		return nil
 	}
-	*m = execution.MergeContext{IsMoved: isMoved, Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
+	*m = execution.MergeContext{IsMoved: isMoved, Ruling: ruling, Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
 	if s.Reconciled != nil {
 		m.SourceRow = s.Reconciled.SourceRow
 	}

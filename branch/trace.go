@@ -120,7 +120,7 @@ func (l *Ledger) traceSpan(ctx context.Context, ahead *Lookahead, spans []Span, 
 		var read []string
 		overlay.read = &read
 		out := &execution.Outcome{}
-		if err := overlay.run(tx, dict, span.mergeContext(index, &execution.MergeContext{}), out); err != nil {
+		if err := overlay.run(tx, dict, span.mergeContext(index, span.ruling(index), &execution.MergeContext{}), out); err != nil {
 			return fmt.Errorf("transaction %s.%d: %w", span.Batch.ID.Short(), index, err)
 		}
 		if tx.Kind == object.TransactionCall { // the next calls should see this one's changes
