@@ -8,7 +8,9 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
+	"aergo/branch/runset"
 	"aergo/ops/exchange"
+	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/cellmerge"
 )
@@ -17,7 +19,7 @@ import (
 // provided that no transaction waits and no schema is in conflict. The merge has then opened every cell
 // itself, so there is nothing to compare, and one streaming pass over the records is enough for the report.
 type firstConflicts struct {
-	listed  map[exchange.TxID]bool
+	listed  map[object.Hash][]object.Run // the transactions whose values the cells list, by batch
 	count   uint64
 	leading []*OpenRecord // the first cells in the order of rows and fields, without their values
 }
@@ -25,7 +27,7 @@ type firstConflicts struct {
 // findFirstConflicts summarizes the cells that the merge has left in conflict. It returns nil unless neither
 // branch had conflicts before the merge, no transaction waits, and no schema is in conflict; see
 // [firstConflicts].
-func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (*firstConflicts, error) {
+func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger) (*firstConflicts, error) {
 	for i, b := range [...]branch.Block{g.Before, g.Source, g.After} {
 		tree := l.State(b)
 		anyOpen, errOpen := conflicts.AnyOpen(ctx, tree)
@@ -38,7 +40,7 @@ func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger, m
 		}
 	}
 
-	c, hasSchema := &firstConflicts{listed: make(map[exchange.TxID]bool, len(m.Excluded))}, false
+	c, hasSchema := &firstConflicts{listed: map[object.Hash][]object.Run{}}, false
 	err := g.Opened.EachCell(ctx, l.State(g.After), func(row, field string, cell cellmerge.Cell) {
 		hasSchema = hasSchema || row == "" || rowkey.Kind(row[0]) != rowkey.KindRow
 		c.add(row, field, cell.Listed())
@@ -54,7 +56,11 @@ func (c *firstConflicts) add(row, field string, listed []cellmerge.Alternative) 
 		return
 	}
 	for _, a := range listed {
-		c.listed[exchange.TxID(a.By)] = true
+		if runs := c.listed[a.By.Batch]; len(runs) > 0 && runset.End(runs[len(runs)-1]) == a.By.Index {
+			runs[len(runs)-1].Count++
+		} else {
+			c.listed[a.By.Batch] = append(runs, object.Run{First: a.By.Index, Count: 1})
+		}
 	}
 	c.count++
 
@@ -73,10 +79,17 @@ func (c *firstConflicts) add(row, field string, listed []cellmerge.Alternative) 
 func (c *firstConflicts) report(
 	ctx context.Context, l *branch.Ledger, g MergeBlocks, m *exchange.MergeResult,
 ) (u UndecidedCounts, err error) {
-	markDecided(m, func(tx exchange.TxID) bool { return c.listed[tx] })
+	for batch, runs := range c.listed {
+		c.listed[batch] = runset.Union(runs)
+		u.Fresh += runset.Count(c.listed[batch])
+	}
+	markDecided(m, func(tx exchange.TxID) bool {
+		_, isListed := runset.VerdictOf(c.listed[tx.Batch], tx.Index)
+		return isListed
+	})
 	if c.count > 0 {
 		m.CellCount = c.count
 		m.Cells, err = g.describeWithRows(ctx, l, c.leading)
 	}
-	return UndecidedCounts{Fresh: uint64(len(c.listed))}, err
+	return u, err
 }

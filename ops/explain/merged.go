@@ -48,7 +48,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	if err := ignoreMissing(g.reportSettled(ctx, l, m)); err != nil {
 		return UndecidedCounts{}, err
 	}
-	first, err := g.findFirstConflicts(ctx, l, m)
+	first, err := g.findFirstConflicts(ctx, l)
 	if err != nil {
 		return UndecidedCounts{}, err
 	}
