@@ -2,6 +2,7 @@ package conflicts_test
 
 import (
 	"fmt"
+	"reflect"
 	"testing"
 
 	"aergo/branch/conflicts"
@@ -65,4 +66,22 @@ func TestKnownCellsStandInOnlyForTheSameRecords(t *testing.T) {
 	wantEqual(t, "nothing known", list(conflicts.Known{Root: written.Root()}, written), []string{"a"})
 	wantEqual(t, "another value", list(known, written.withRows(t, map[string]cellmerge.Row{"a": conflictBetween(1, 3)})), []string{"a"})
 	wantEqual(t, "a resolved cell", list(known, written.withRows(t, map[string]cellmerge.Row{"a": {}})), nil)
+}
+
+func TestRecordsOfCellsAreThoseOfASet(t *testing.T) {
+	r, set := random.New(t), emptySnapshot(t).conflictSet(t)
+	var cells []conflicts.OpenCell
+	for i := range 3000 { // enough for several workers
+		row, open := fmt.Sprint(i), map[string]cellmerge.Cell{}
+		for _, field := range []string{"a", "b", "c"}[:1+r.IntN(3)] {
+			open[field] = conflictBetween([]int64{1, 2, 3}[:2+r.IntN(2)]...).Open["n"]
+			cells = append(cells, conflicts.OpenCell{Row: row, Field: field, Cell: open[field]})
+		}
+		set.SetRow(row, cellmerge.Row{Fields: rowWith(t, 1), Open: open})
+	}
+	records, err := conflicts.RecordsOf(t.Context(), cells, 2)
+	must.Do(t, err)
+	if !reflect.DeepEqual(records, set.Edits()) {
+		t.Error("the records differ")
+	}
 }

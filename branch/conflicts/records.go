@@ -145,9 +145,9 @@ func appendRecords(out []state.Edit, row string, r cellmerge.Row) []state.Edit {
 	fields = slices.AppendSeq(fields, maps.Keys(r.Open))
 	slices.Sort(fields)
 
-	first := len(out)
+	first, id := len(out), value.Seen([]byte(row))
 	for _, field := range fields {
-		out = AppendCell(out, len(out)-first, row, field, r.Open[field])
+		out = appendCell(out, id, len(out)-first, &OpenCell{row, field, r.Open[field]})
 	}
 	if r.IsHidden() {
 		out = append(out, state.Edit{Key: []byte(hidePrefix + rowID(row)), Value: r.Fields})
@@ -155,14 +155,13 @@ func appendRecords(out []state.Edit, row string, r cellmerge.Row) []state.Edit {
 	return out
 }
 
-// AppendCell appends the records of one open cell. The records of a row are numbered in the order of its
-// fields, and first is the number of records before this cell.
-func AppendCell(out []state.Edit, first int, row, field string, cell cellmerge.Cell) []state.Edit {
-	id := value.Seen([]byte(row))
-	for i, a := range cell {
+// appendCell appends the records of one open cell. id is the hash of its row's key. The records of a row are
+// numbered in the order of its fields, and first is the number of records before this cell.
+func appendCell(out []state.Edit, id [value.HashSize]byte, first int, c *OpenCell) []state.Edit {
+	for i, a := range c.Cell {
 		var buf [usualRecordBytes]byte
 		k := appendCellKey(buf[:0], id, first+i)
-		both, n := bytes.Clone((&alternative{row, field, a}).appendRecord(k)), len(k)
+		both, n := bytes.Clone((&alternative{c.Row, c.Field, a}).appendRecord(k)), len(k)
 		out = append(out, state.Edit{Key: both[:n:n], Value: both[n:]})
 	}
 	return out

@@ -120,9 +120,13 @@ type plainTable struct {
 	areAll   bool
 }
 
-// isPlainTx reports whether both sides have the same schema of a table, and the outcome of tx, a single
+// isPlain reports whether both sides have the same schema of the table, and the outcome of tx, a single
 // operation there, depends on that schema and its own row alone.
-func (p *planner) isPlainTx(name string, tx *object.Transaction, dict any) bool {
+func (t plainTable) isPlain(tx *object.Transaction, dict any) bool {
+	return t.areAll || t.declarer != nil && t.declarer.IsPlainEdit(tx, dict)
+}
+
+func (p *planner) readPlainTable(name string) plainTable {
 	t, isKnown := p.plainTables[name]
 	if !isKnown {
 		if bytes.Equal(p.schemaRow(p.ours, name), p.schemaRow(p.theirs, name)) {
@@ -132,7 +136,7 @@ func (p *planner) isPlainTx(name string, tx *object.Transaction, dict any) bool 
 		t.areAll = t.declarer != nil && t.declarer.PlainPremise(k) != 0
 		p.plainTables[name] = t
 	}
-	return t.areAll || t.declarer != nil && t.declarer.IsPlainEdit(tx, dict)
+	return t
 }
 
 // examine returns errNotAdoptable unless the merge can take the results of the transactions in spans from the
@@ -186,7 +190,7 @@ func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
 	isPlain := false
 	if tx.Kind == object.TransactionOperations && tx.IsOrdinary() {
 		a.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-			isPlain = len(ops) == 1 && setsOrAdds(&ops[0]) && a.isPlainTx(ops[0].Table, tx, dict)
+			isPlain = len(ops) == 1 && setsOrAdds(&ops[0]) && a.readPlainTable(ops[0].Table).isPlain(tx, dict)
 			if isPlain {
 				a.addEdit(ops, tx, dict)
 			}

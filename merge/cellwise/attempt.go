@@ -32,8 +32,7 @@ func (merger Merger) Try(ctx context.Context, l *branch.Ledger, m branch.Sides) 
 // transactions. The caller must not use a afterwards.
 func (a *Attempt) Finish() *Outcome {
 	p := a.p
-	p.txs, p.unsorted, p.sortedRows, p.rowSlab, p.listSlab = nil, nil, nil, nil, nil
-	p.clashes, p.clashRecords, p.clashCells = nil, nil, nil
+	p.txs, p.unsorted, p.sortedRows, p.rowSlab, p.listSlab, p.editSlab = nil, nil, nil, nil, nil, nil
 	return a.Outcome
 }
 

@@ -6,13 +6,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
 	"aergo/internal/parallel"
 	"aergo/repo/object"
-	"aergo/repo/state"
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/derived"
@@ -71,36 +71,42 @@ func (p *planner) findClashes() {
 	}
 
 	rulings, workers := make([]execution.Ruling, len(puts)), max(p.ledger.Workers.Workers(), 1)
-	p.clashRecords, p.clashCells = make([][]state.Edit, workers), make([][]conflicts.OpenCell, workers)
+	shares := make([][]conflicts.OpenCell, workers)
 	p.fail(parallel.For(p.ctx, workers, workers, func(_, share int) error {
 		results := [...]*derived.Records{derived.NewRecords(p.ctx, p.ours.state), derived.NewRecords(p.ctx, p.theirs.state)}
 		from, to := share*len(puts)/workers, (share+1)*len(puts)/workers
-		records, cells := make([]state.Edit, 0, 2*(to-from)), make([]conflicts.OpenCell, 0, to-from)
+		cells := make([]conflicts.OpenCell, 0, to-from)
 		for i := from; i < to; i++ {
 			p.withOperations(puts[i].tx, puts[i].dict, func(ops []operation.Op) {
 				put, row := &ops[0], rows[i]
 				if !row.isClash(put, base[i], results) || theirs != nil && !leadsTo(put, base[i], theirs[i]) {
 					return
 				}
-				for n, f := range put.Fields { // their names ascend
-					cell := cellmerge.Cell{{Value: row.ours.written(f.Name).Value, By: row.ours.Tx}, {Value: f.Value, By: puts[i].Tx}}
-					records = conflicts.AppendCell(records, n*len(cell), row.key, f.Name, cell)
+				for _, f := range put.Fields { // their names ascend
+					cell := cellmerge.Cell{{Value: row.ours.written(f.Name), By: row.ours.Tx}, {Value: f.Value, By: puts[i].Tx}}
 					cells = append(cells, conflicts.OpenCell{Row: row.key, Field: f.Name, Cell: cell})
 				}
 				rulings[i] = execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: row.explainClash(put)}
 			})
 		}
-		p.clashRecords[share], p.clashCells[share] = records, cells
+		shares[share] = cells
 		return cmp.Or(results[0].Err(), results[1].Err())
 	}))
 
+	var group sync.WaitGroup
+	group.Go(func() {
+		p.clashCells = slices.Concat(shares...)
+		for i := range p.clashCells {
+			delete(p.contested, p.clashCells[i].Row)
+		}
+	})
 	p.clashes = make(map[branch.TxID]*execution.Ruling, len(puts))
 	for i, in := range puts {
 		if rulings[i].Exclusion != nil {
 			p.clashes[in.Tx], in.needsNoTrial = &rulings[i], true
-			delete(p.contested, in.rows[0].key)
 		}
 	}
+	group.Wait()
 	p.Bases(p.ours.ID, p.theirs.ID)
 }
 
@@ -134,7 +140,7 @@ func (p *planner) findSinglePuts() (puts []*incomingTx) {
 		}
 		row := in.rows[0]
 		isOpen := p.ours.anyOpen && p.conflicts.Row(row.key).Open != nil
-		if p.contested[row.key] && !row.needsBase && !isOpen && p.isEdit(in.Tx, row) {
+		if (row.isOverwritten() || p.contested[row.key]) && !row.needsBase && !isOpen && p.isEdit(in.Tx, row) {
 			puts = append(puts, in)
 		}
 	}
@@ -168,7 +174,7 @@ func (row *touchedRow) isClash(put *operation.Op, base []byte, results [2]*deriv
 	return !slices.ContainsFunc(put.Fields, func(f operation.Arg) bool {
 		was, _ := rowcodec.Lookup(base, f.Name)
 		shown, _ := rowcodec.Lookup(row.onTarget, f.Name)
-		ours := row.ours.written(f.Name).Value
+		ours := row.ours.written(f.Name)
 		return !row.isUnread && !bytes.Equal(ours, shown) || !isScalar(ours) || !isScalar(f.Value) ||
 			value.Equal(ours, f.Value) || value.Equal(ours, was) || value.Equal(f.Value, was) ||
 			results[0].IsResult(put.Key, f.Name, ours) || results[1].IsResult(put.Key, f.Name, f.Value)
@@ -184,5 +190,6 @@ func leadsTo(put *operation.Op, before, after []byte) bool {
 // explainClash returns the reason for which put, the source's operation, is excluded.
 func (row *touchedRow) explainClash(put *operation.Op) *object.Exclusion {
 	field := put.Fields[0].Name
-	return &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row.key), Field: field, Found: row.ours.written(field).Seen}
+	found := operation.SeenHash(row.ours.written(field))
+	return &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row.key), Field: field, Found: found}
 }

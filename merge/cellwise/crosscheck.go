@@ -58,8 +58,5 @@ func WithoutShortPath(rules editions.Rules) Merger { return Merger{Rules: rules,
 
 // CountShortCuts counts the cells in simple conflicts, and the rows classified without their leaves.
 func (a *Attempt) CountShortCuts() (clashes, unread int) {
-	for _, records := range a.p.clashRecords {
-		clashes += len(records) / 2
-	}
-	return clashes, len(slices.DeleteFunc(slices.Clone(a.p.sortedRows), func(row *touchedRow) bool { return !row.isUnread }))
+	return len(a.p.clashCells), len(slices.DeleteFunc(slices.Clone(a.p.sortedRows), func(row *touchedRow) bool { return !row.isUnread }))
 }

@@ -32,7 +32,7 @@ type history struct {
 	bases          map[[2]cellmerge.Block][]cellmerge.Block
 	chunks         branch.ChunkReader
 	origins        originIndex
-	plainTables    map[string]plainTable            // cache of planner.isPlainTx
+	plainTables    map[string]plainTable            // cache of planner.readPlainTable
 	lines          map[cellmerge.Block]line         // cache of planner.lineOf
 	reverts        map[object.Hash][]revertTx       // by batch; see loadReverts
 	marks          map[cellmerge.Tx]object.Revert   // marks of the reverts whose cell operations have been loaded

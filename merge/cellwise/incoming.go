@@ -200,7 +200,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 }
 
 func (p *planner) reserve(count int) {
-	p.txs, p.sortedRows = make([]incomingTx, 0, count), make([]*touchedRow, 0, count)
+	p.txs, p.sortedRows, p.tables = make([]incomingTx, 0, count), make([]*touchedRow, 0, count), map[string]bool{}
 }
 
 func (p *planner) readPiece(chunks *branch.ChunkReader, c *piece) {
@@ -238,7 +238,7 @@ func (p *planner) addIncoming(t *incomingTx, ops []operation.Op, keys state.Span
 		row.opsLeft++
 		row.opCount++
 		row.noteAdditions(&ops[j])
-		t.rows[j] = row
+		t.rows[j], p.tables[ops[j].Table] = row, true
 		if row.opCount > 1 && ops[j].Table == table.ContractTable && key.Kind(row.key[0]) == key.KindRow {
 			p.changesContractTwice = true
 		}

@@ -1,10 +1,11 @@
 package cellwise
 
 import (
-	"bytes"
 	"slices"
 
+	"aergo/internal/parallel"
 	"aergo/repo/object"
+	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
 )
@@ -24,17 +25,17 @@ import (
 // A targetEdit stands for the target's new operations on a row.
 type targetEdit struct {
 	cellmerge.Tx
-	// fields is nil unless there is only one, a put that is in no group. Seen is the hash of the new value.
+	// fields is nil unless there is only one, a put that is in no group.
 	fields  []operation.Arg
 	arePuts bool
 }
 
-// written returns what the put writes to a field, or the zero Arg.
-func (e *targetEdit) written(field string) operation.Arg {
+// written returns what the put writes to a field, or nil.
+func (e *targetEdit) written(field string) []byte {
 	if at := slices.IndexFunc(e.fields, func(f operation.Arg) bool { return f.Name == field }); at >= 0 {
-		return e.fields[at]
+		return e.fields[at].Value
 	}
-	return operation.Arg{}
+	return nil
 }
 
 // readTarget calls noteTargetEdit for the target's new transactions, unless it has done so before.
@@ -52,11 +53,10 @@ func (p *planner) noteTargetEdit(_ *piece, id cellmerge.Tx, tx *object.Transacti
 		if row == nil {
 			continue
 		}
-		edit := &targetEdit{Tx: id, arePuts: isPlainPut(&ops[i]) && (row.ours == nil || row.ours.arePuts)}
+		edit := &allocate(&p.editSlab, 1)[0]
+		edit.Tx, edit.arePuts = id, isPlainPut(&ops[i]) && (row.ours == nil || row.ours.arePuts)
 		if row.ours == nil && len(ops) == 1 && tx.Group() == "" && edit.arePuts {
-			for _, f := range ops[i].Fields {
-				edit.fields = append(edit.fields, operation.Arg{Name: f.Name, Value: f.Value, Seen: operation.SeenHash(f.Value)})
-			}
+			edit.fields = slices.Clone(ops[i].Fields)
 		}
 		row.ours = edit
 	}
@@ -100,25 +100,40 @@ func (p *planner) readLines(limit uint64) bool {
 // joinSides classifies the rows that need no leaf, and finds the transactions that need no trial. defined
 // has the tables whose schemas change by incoming transactions that p.txs lacks.
 func (p *planner) joinSides(defined map[string]bool) {
-	sawBase := p.descendantsOfBase()
-	for i := range p.txs {
-		in := &p.txs[i]
-		if !in.isAlone() || !in.tx.IsOrdinary() || !sawBase[in.span.Batch.Mark.Block] || p.contested[in.rows[0].key] {
-			continue
+	sawBase, tables := p.descendantsOfBase(), map[string]plainTable{}
+	for name := range p.tables {
+		if k, _ := key.Schema(name); !defined[name] && p.findRow(string(k)) == nil { // the decoder has checked the name
+			tables[name] = p.readPlainTable(name)
 		}
-		p.withOperations(in.tx, in.dict, func(ops []operation.Op) {
-			op, row := &ops[0], in.rows[0]
-			isOverwritten := func(f operation.Arg) bool {
-				ours := row.ours.written(f.Name)
-				return ours.Value != nil && !bytes.Equal(f.Seen, ours.Seen)
-			}
-			if isPlainPut(op) && row.ours == nil {
-				in.needsNoTrial = p.isPlainTx(op.Table, in.tx, in.dict) && !defined[op.Table] && p.findRow(string(op.SchemaKey())) == nil
-				// A put of several fields is applied even if some have their new values already.
-				row.isUnread, row.isWritten = in.needsNoTrial && len(op.Fields) == 1, true
-			} else if isPlainPut(op) && slices.ContainsFunc(op.Fields, isOverwritten) {
-				row.isUnread, p.contested[row.key] = true, true
-			}
+	}
+	p.fail(parallel.Each(p.ctx, p.ledger.Workers.Workers(), len(p.txs), func(i int) error {
+		in := &p.txs[i]
+		if in.isAlone() && in.tx.IsOrdinary() && sawBase[in.span.Batch.Mark.Block] && !p.contested[in.rows[0].key] {
+			p.withOperations(in.tx, in.dict, func(ops []operation.Op) { in.join(&ops[0], tables[ops[0].Table]) })
+		}
+		return nil
+	}))
+	for _, row := range p.sortedRows {
+		if row.isOverwritten() {
+			p.contested[row.key] = true
+		}
+	}
+}
+
+// join is joinSides for op, the only operation of in and the only incoming one on its row.
+func (in *incomingTx) join(op *operation.Op, t plainTable) {
+	row := in.rows[0]
+	if isPlainPut(op) && row.ours == nil {
+		in.needsNoTrial = t.isPlain(in.tx, in.dict)
+		// A put of several fields is applied even if some have their new values already.
+		row.isUnread, row.isWritten = in.needsNoTrial && len(op.Fields) == 1, true
+	} else if isPlainPut(op) {
+		row.isUnread = slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
+			ours := row.ours.written(f.Name)
+			return ours != nil && !operation.SeenMatches(f.Seen, ours)
 		})
 	}
 }
+
+// isOverwritten reports whether joinSides has found that the target replaced a value which the source saw.
+func (row *touchedRow) isOverwritten() bool { return row.isUnread && row.ours != nil }

@@ -110,6 +110,9 @@ func (o *Outcome) LogicFailures() map[Claim]error { return o.p.logicFailures }
 // OpenCells returns the open cells of a row after the merge, but before the signer's choices.
 func (o *Outcome) OpenCells(row string) map[string]cellmerge.Cell { return o.p.conflicts.Row(row).Open }
 
+// ListOpenCells returns the cells that the merge has opened, and perhaps some that were open before.
+func (o *Outcome) ListOpenCells() []conflicts.OpenCell { return o.p.openCells }
+
 // MergedRow returns a contested row without the effects of incoming calls, and nil for any other row.
 func (o *Outcome) MergedRow(row string) *cellmerge.RowResult {
 	if !o.p.contested[row] {

@@ -12,7 +12,6 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/repo/editions"
 	"aergo/repo/object"
-	"aergo/repo/state"
 	"aergo/table/cellmerge"
 	"aergo/table/derived"
 	"aergo/table/execution"
@@ -74,9 +73,10 @@ type planner struct {
 	conflicts    *conflicts.Set                 // conflict records: initially the target's, finally the result's
 	found        *branch.Reconciliation
 
-	sieve          *sieve       // nil if txs has all incoming transactions
-	txs            []incomingTx // those that have not passed the sieve
-	undecidedCount uint64       // number of incoming transactions without a verdict on the target
+	sieve          *sieve          // nil if txs has all incoming transactions
+	txs            []incomingTx    // those that have not passed the sieve
+	undecidedCount uint64          // number of incoming transactions without a verdict on the target
+	tables         map[string]bool // those of the operations of txs
 	hasCalls       bool
 	callable       *callableTables // computed on demand
 	revertedTables map[string]bool // tables that incoming reverts of calls write
@@ -85,12 +85,13 @@ type planner struct {
 	unsorted       map[string]*touchedRow // the same by key, if they have not come in order
 	nearRow        int                    // where findRow has ended
 	rowSlab        []touchedRow
+	editSlab       []targetEdit
 	listSlab       []*touchedRow
 	contested      map[string]bool
 	spared         map[string]bool
 	clashes        map[branch.TxID]*execution.Ruling
-	clashRecords   [][]state.Edit // not in conflicts, which has no records of these rows
-	clashCells     [][]conflicts.OpenCell
+	clashCells     []conflicts.OpenCell // not in conflicts, which has no records of these rows
+	openCells      []conflicts.OpenCell // finally, clashCells and those that conflicts knows
 	hasNoShortPath bool
 	targetPieces   []piece // the target's new transactions, once readTarget has read them
 	targetHasCalls bool

@@ -3,14 +3,13 @@ package cellwise
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
-	"aergo/internal/parallel"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -44,41 +43,16 @@ func (p *planner) buildResult(t *trial) {
 
 	earlier, err := conflictsv1.Removal(p.ctx, p.ours.state)
 	p.fail(err)
+	records, err := conflicts.RecordsOf(p.ctx, p.clashCells, p.ledger.Workers.Workers())
+	p.fail(err)
 	edits := slices.Concat(p.conflicts.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
-	p.found.Edits = sortedEdits(append(p.clashRecords, edits), p.ledger.Workers.Workers())
+	byKey := func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) }
+	slices.SortFunc(edits, byKey)
+	p.found.Edits = lists.Merge(records, edits, byKey)
+	p.openCells = append(slices.Clip(p.clashCells), p.conflicts.ListKnown()...)
 	if p.hasCleanSides() { // otherwise the target may have open cells already
-		p.found.Opened = slices.Concat(append(p.clashCells, p.conflicts.ListKnown())...)
+		p.found.Opened = p.openCells
 	}
-}
-
-// sortedEdits returns the edits of all parts in key order, or nil if there are none. The keys of conflict
-// records differ early and lie all over the heap, so it sorts copies of their first bytes.
-func sortedEdits(parts [][]state.Edit, workers int) []state.Edit {
-	type entry struct {
-		head uint64
-		edit *state.Edit
-	}
-	var order []entry
-	for _, edits := range parts {
-		order = slices.Grow(order, len(edits))
-		for i := range edits {
-			var head [8]byte
-			copy(head[:], edits[i].Key)
-			order = append(order, entry{binary.BigEndian.Uint64(head[:]), &edits[i]})
-		}
-	}
-	parallel.Sort(workers, order, func(a, b entry) int {
-		if a.head != b.head {
-			return cmp.Compare(a.head, b.head)
-		}
-		return bytes.Compare(a.edit.Key, b.edit.Key)
-	})
-
-	sorted := slices.Grow([]state.Edit(nil), len(order))
-	for _, e := range order {
-		sorted = append(sorted, *e.edit)
-	}
-	return sorted
 }
 
 // addExclusion marks a transaction as excluded in the outcome that the merge computes for it

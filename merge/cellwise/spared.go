@@ -86,7 +86,7 @@ func (p *planner) onlySetsFields(in *incomingTx) (ok bool) {
 			return !isPlainPut(&op) || op.Table == table.ContractTable || slices.ContainsFunc(op.Fields, isRuled)
 		})
 		if len(ops) == 1 && p.held[in.Tx] == nil { // the trial goes on without this part
-			ok = ok && p.isPlainTx(ops[0].Table, in.tx, in.dict)
+			ok = ok && p.readPlainTable(ops[0].Table).isPlain(in.tx, in.dict)
 		}
 	})
 	return ok
