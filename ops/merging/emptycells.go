@@ -52,32 +52,37 @@ func (m *job) settleEmptyCells(ctx context.Context, d *merge.Draft) error {
 		return err
 	}
 	schemas := query.Snapshot{Ledger: edit.WithWriter(m.ledger, m.writer), Tree: d.State()}.Schemas(ctx)
-	past, met := d.Sides.History(), listMetKeys(d)
+	past, doubtful := d.Sides.History(), map[string]bool{}
+	isEmpty := func(a cellmerge.Alternative) bool { return format.IsEmpty(a.Value) }
+	for _, c := range d.Sides.ListOpenCells() { // the other conflicts are real, so their rows need not be read
+		if c.Field == cellmerge.Existence || slices.ContainsFunc(c.Cell, isEmpty) {
+			doubtful[c.Row] = true
+		}
+	}
 
 	var effects []execution.Effect
-	for _, id := range slices.Sorted(maps.Keys(met)) {
+	for _, row := range slices.Sorted(maps.Keys(doubtful)) {
+		id, isRow := tableOfRow(row)
+		if !isRow || m.failures[row] > 0 || past.Open(d.Sides.Target(), row) != nil || past.Open(d.Sides.Source(), row) != nil {
+			continue
+		}
 		schema, err := schemas.Shown(id)
 		if err != nil {
 			return err
 		}
-		if !schema.HasCells() {
+		open := records.Row(row).Open
+		if m.choosesSide() { // the side is chosen only for real conflicts
+			open = d.Sides.OpenCells(row)
+		}
+		if open == nil || !schema.HasCells() {
 			continue
 		}
-		for _, row := range slices.Sorted(maps.Keys(met[id])) {
-			open := records.Row(row).Open
-			if m.choosesSide() { // the side is chosen only for real conflicts
-				open = d.Sides.OpenCells(row)
-			}
-			if open == nil || m.failures[row] > 0 || past.Open(d.Sides.Target(), row) != nil || past.Open(d.Sides.Source(), row) != nil {
-				continue
-			}
-			v := storedSides{schema: schema, ours: past.Row(d.Sides.Target(), row).Fields, theirs: past.Row(d.Sides.Source(), row).Fields}
-			if len(m.plan.Bases) == 1 && past.Open(m.plan.Bases[0].ID, row) == nil {
-				v.base, v.hasBase = past.Row(m.plan.Bases[0].ID, row).Fields, true
-			}
-			if e, ok := v.settle(row, open); ok {
-				effects = append(effects, e)
-			}
+		v := storedSides{schema: schema, ours: past.Row(d.Sides.Target(), row).Fields, theirs: past.Row(d.Sides.Source(), row).Fields}
+		if len(m.plan.Bases) == 1 && past.Open(m.plan.Bases[0].ID, row) == nil {
+			v.base, v.hasBase = past.Row(m.plan.Bases[0].ID, row).Fields, true
+		}
+		if e, ok := v.settle(row, open); ok {
+			effects = append(effects, e)
 		}
 	}
 	if err := cmp.Or(records.Err(), d.Sides.Err()); err != nil {
