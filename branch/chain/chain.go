@@ -217,13 +217,21 @@ func (c Chain) Transactions(ctx context.Context, b Batch, first, count uint64,
 }
 
 // ChunkReader reads the transactions of successive spans. It caches the last chunk, in which the next span
-// often begins, and reads ahead within a span. It is not safe for concurrent use.
+// often begins, and reads ahead within a span. If single transactions make it return to a chunk, it keeps
+// that one for good, so they may be read in any order. It is not safe for concurrent use.
 type ChunkReader struct {
-	Chain Chain
-	Kept  map[ChunkID]*object.Chunk // if not nil, receives each chunk that is read
-	last  object.Hash
-	chunk *object.Chunk
-	batch Batch // the last that Each has loaded
+	Chain   Chain
+	Kept    map[ChunkID]*object.Chunk // if not nil, receives each chunk that is read
+	last    chunkKey
+	chunk   *object.Chunk
+	visited map[chunkKey]*object.Chunk // for single transactions; nil after the first visit
+	batch   Batch                      // the last that Each has loaded
+}
+
+// chunkKey has all that the result of Chain.Chunk depends on.
+type chunkKey struct {
+	object.ChunkRef
+	namesValues bool
 }
 
 // ChunkID names a chunk by its batch, and its index there.
@@ -284,7 +292,7 @@ func (r *ChunkReader) Transactions(ctx context.Context, b Batch, first, count ui
 		if start >= first+count {
 			return nil
 		}
-		chunk, err := r.read(ctx, b, i, ahead)
+		chunk, err := r.read(ctx, b, i, ahead, count == 1)
 		if err != nil {
 			return err
 		}
@@ -316,23 +324,31 @@ func (c Chain) readAhead(ctx context.Context, b Batch, i int) *chunkRead {
 }
 
 // read returns chunk i of a batch, which may have been read ahead.
-func (r *ChunkReader) read(ctx context.Context, b Batch, i int, ahead *chunkRead) (chunk *object.Chunk, err error) {
-	ref := b.Chunks[i]
-	switch {
-	case ahead != nil:
-		<-ahead.done
-		chunk = ahead.chunk
-		err = ahead.err
-	case r.chunk != nil && r.last == ref.Hash && uint64(len(r.chunk.Transactions)) == ref.Count:
+func (r *ChunkReader) read(ctx context.Context, b Batch, i int, ahead *chunkRead, isSingle bool) (chunk *object.Chunk, err error) {
+	at := chunkKey{b.Chunks[i], b.NamesValues()}
+	if ahead == nil && r.chunk != nil && r.last == at {
 		return r.chunk, nil
-	default:
+	}
+	chunk, isVisited := r.visited[at]
+	if ahead != nil {
+		<-ahead.done
+		chunk, err = ahead.chunk, ahead.err
+	} else if chunk == nil {
 		chunk, err = r.Chain.Chunk(ctx, b, i)
 	}
-	if err == nil {
-		r.last = ref.Hash
-		r.chunk = chunk
+	if err != nil {
+		return nil, err
 	}
-	return chunk, err
+	if isSingle && isVisited {
+		r.visited[at] = chunk
+	} else if isSingle && r.chunk != nil { // most readers need only one chunk
+		if r.visited == nil {
+			r.visited = map[chunkKey]*object.Chunk{}
+		}
+		r.visited[at] = nil
+	}
+	r.last, r.chunk = at, chunk
+	return chunk, nil
 }
 
 // State returns the state after a block.
