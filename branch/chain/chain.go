@@ -50,15 +50,24 @@ func (c Chain) decoded(id object.Hash) (*object.Batch, []*object.Chunk) {
 	return c.Decoded.Decoded(id)
 }
 
-// Block loads the header named id.
-func (c Chain) Block(ctx context.Context, id object.Hash) (Block, error) {
+// load reads and decodes the record named id. Its errors call it what.
+func load[T any](ctx context.Context, c Chain, id object.Hash, what string, decode func([]byte) (*T, error), fault Fault) (*T, error) {
 	data, err := c.Objects.Get(ctx, id)
 	if err != nil {
-		return Block{}, fmt.Errorf("commit %s: %w", id.Short(), err)
+		return nil, fmt.Errorf("%s %s: %w", what, id.Short(), err)
 	}
-	h, err := object.DecodeHeader(data)
+	record, err := decode(data)
 	if err != nil {
-		return Block{}, fmt.Errorf("commit %s: %w", id.Short(), FaultHeader.Of(err))
+		return nil, fmt.Errorf("%s %s: %w", what, id.Short(), fault.Of(err))
+	}
+	return record, nil
+}
+
+// Block loads the header named id.
+func (c Chain) Block(ctx context.Context, id object.Hash) (Block, error) {
+	h, err := load(ctx, c, id, "commit", object.DecodeHeader, FaultHeader)
+	if err != nil {
+		return Block{}, err
 	}
 	return Block{ID: id, Header: h}, nil
 }
@@ -151,13 +160,9 @@ func (c Chain) Batch(ctx context.Context, id object.Hash) (Batch, error) {
 	if b, _ := c.decoded(id); b != nil {
 		return Batch{ID: id, Batch: b}, nil
 	}
-	data, err := c.Objects.Get(ctx, id)
+	b, err := load(ctx, c, id, "changes", object.DecodeBatch, FaultBatch)
 	if err != nil {
-		return Batch{}, fmt.Errorf("changes %s: %w", id.Short(), err)
-	}
-	b, err := object.DecodeBatch(data)
-	if err != nil {
-		return Batch{}, fmt.Errorf("changes %s: %w", id.Short(), FaultBatch.Of(err))
+		return Batch{}, err
 	}
 	return Batch{ID: id, Batch: b}, nil
 }
@@ -173,15 +178,7 @@ func (c Chain) SignedOn(ctx context.Context, id object.Hash) (Block, error) {
 
 // Order loads the order named id.
 func (c Chain) Order(ctx context.Context, id object.Hash) (*object.Order, error) {
-	data, err := c.Objects.Get(ctx, id)
-	if err != nil {
-		return nil, fmt.Errorf("order %s: %w", id.Short(), err)
-	}
-	o, err := object.DecodeOrder(data)
-	if err != nil {
-		return nil, fmt.Errorf("order %s: %w", id.Short(), FaultOrder.Of(err))
-	}
-	return o, nil
+	return load(ctx, c, id, "order", object.DecodeOrder, FaultOrder)
 }
 
 // Chunk loads chunk i of a batch.
@@ -353,6 +350,25 @@ func (r *ChunkReader) read(ctx context.Context, b Batch, i int, ahead *chunkRead
 
 // State returns the state after a block.
 func (c Chain) State(b Block) state.Tree { return state.New(c.Objects, b.Header.State) }
+
+// RowAt returns the row under a state key after the block named id, or nil.
+func (c Chain) RowAt(ctx context.Context, id object.Hash, key []byte) ([]byte, error) {
+	b, err := c.Block(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	row, _, err := c.State(b).Get(ctx, key)
+	return row, err
+}
+
+// RunsAt returns the verdicts of the batch named id after b.
+func (c Chain) RunsAt(ctx context.Context, b Block, id object.Hash) ([]object.Run, error) {
+	batch, err := c.Batch(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return c.Verdicts(b).Runs(ctx, batch.Mark.Height, id)
+}
 
 // Verdicts returns the verdict tree after b.
 func (c Chain) Verdicts(b Block) VerdictTree {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -108,10 +109,7 @@ func (e *Engine) locator() []object.Hash {
 
 // serveBlocks sends the blocks that a peer lacks, lowest first.
 func (e *Engine) serveBlocks(to consensus.Peer, w consensus.Want) {
-	has := map[object.Hash]bool{}
-	for _, id := range w.Have[:min(len(w.Have), consensus.MaxRun)] {
-		has[id] = true
-	}
+	has := lists.SetOf(w.Have[:min(len(w.Have), consensus.MaxRun)])
 	var blocks []*consensus.Block
 	for id := w.ID; !has[id]; {
 		b := e.archive.blocks[id]

@@ -22,3 +22,15 @@ func Merge[E any](a, b []E, compare func(x, y E) int) []E {
 	}
 	return a
 }
+
+// Set returns the results of key for all elements, as a set.
+func Set[E any, K comparable](all []E, key func(E) K) map[K]bool {
+	set := make(map[K]bool, len(all))
+	for _, e := range all {
+		set[key(e)] = true
+	}
+	return set
+}
+
+// SetOf returns the elements as a set.
+func SetOf[E comparable](all []E) map[E]bool { return Set(all, func(e E) E { return e }) }

@@ -31,3 +31,9 @@ func TestMergeSortsLikeSort(t *testing.T) {
 		}
 	}
 }
+
+func TestSetOfHasEachElementOnce(t *testing.T) {
+	if got := SetOf([]int{2, 1, 2}); len(got) != 2 || !got[1] || !got[2] {
+		t.Errorf("got %v", got)
+	}
+}

@@ -149,11 +149,7 @@ func checkGovernor(ctx context.Context, r *plumbing.Repository, name string) err
 	if _, err := contracts.Of(r).Contract(ctx, name, "HEAD"); err != nil {
 		return hint.With(fmt.Errorf("governor: %w", err), "name one of the ledger's contracts as governor")
 	}
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return err
-	}
-	head, err := r.Resolve(ctx, "HEAD")
+	l, head, err := r.LedgerAt(ctx, "HEAD")
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -75,10 +76,7 @@ func (e Evacuation) runIn(ctx context.Context, v *volume, needed func(object.Has
 // completeGarbage returns a pack's garbage, or nil if that refers to an object which will be removed. A
 // stored root must stand for a complete file.
 func (v *volume) completeGarbage(ctx context.Context, g store.Garbage, needed func(object.Hash) bool) map[object.Hash]bool {
-	garbage := map[object.Hash]bool{}
-	for _, o := range g.Objects {
-		garbage[o.Hash] = true
-	}
+	garbage := lists.Set(g.Objects, func(o store.Info) object.Hash { return o.Hash })
 	for h := range garbage {
 		data, err := v.disk.Get(ctx, h)
 		if err != nil {

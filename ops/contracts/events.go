@@ -205,11 +205,7 @@ func (s *eventStream) emitBlock(ctx context.Context, b branch.Block, emitted int
 // of blocks that the branch used to follow and has since merged ([mergedChain]).
 func (s *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (bool, error) {
 	for _, chain := range s.merged {
-		batch, err := s.ledger.Batch(ctx, tx.Batch)
-		if err != nil {
-			return false, err
-		}
-		runs, err := s.ledger.Verdicts(chain.before).Runs(ctx, batch.Mark.Height, tx.Batch)
+		runs, err := s.ledger.RunsAt(ctx, chain.before, tx.Batch)
 		if err != nil {
 			return false, err
 		}

@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -73,10 +74,7 @@ func covers(all, part *erasure.Record) bool {
 }
 
 func containsAll[T comparable](all, part []T) bool {
-	has := make(map[T]bool, len(all))
-	for _, x := range all {
-		has[x] = true
-	}
+	has := lists.SetOf(all)
 	return len(part) <= len(all) && !slices.ContainsFunc(part, func(x T) bool { return !has[x] })
 }
 

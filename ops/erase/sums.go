@@ -68,11 +68,7 @@ func isSum(ctx context.Context, l *branch.Ledger, blocks []branch.Block, head ob
 
 // changeOf reports whether b gives a field another number, and whether it computes that number.
 func changeOf(ctx context.Context, l *branch.Ledger, b branch.Block, key []byte, field string) (isChanged, isComputed bool, err error) {
-	parent, err := l.Block(ctx, b.Parent)
-	if err != nil {
-		return false, false, err
-	}
-	before, _, beforeErr := l.State(parent).Get(ctx, key)
+	before, beforeErr := l.RowAt(ctx, b.Parent, key)
 	after, _, afterErr := l.State(b).Get(ctx, key)
 	was, _ := table.Lookup(before, field)
 	now, _ := table.Lookup(after, field)

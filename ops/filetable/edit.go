@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -225,10 +226,7 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 		return CheckPath(f.Path)
 	})
 	edits := rowEdits{table: name, check: func() error {
-		isUnsent := map[object.FileRef]bool{}
-		for _, u := range blobstore.ReadUnsent(v.in) {
-			isUnsent[u.File] = true
-		}
+		isUnsent := lists.Set(blobstore.ReadUnsent(v.in), func(u blobstore.Unsent) object.FileRef { return u.File })
 		return recordUnsent(ctx, v.in, name, columns.content, slices.DeleteFunc(copies, func(f File) bool { return !isUnsent[f.Ref()] }))
 	}}
 	if err == nil && req.Readers != "" {

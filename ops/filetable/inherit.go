@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/governance"
@@ -238,10 +239,7 @@ func (h *inheritance) readersOfFolder(ctx context.Context, folder string) (lists
 // checkRemoved fails if a new file may be an edited version of a private file that the mirror removes, and
 // has other readers.
 func (h *inheritance) checkRemoved(ctx context.Context, removed []File) error {
-	wasPublic := map[object.FileRef]bool{} // a new private file never has a known hash
-	for _, f := range h.files {
-		wasPublic[f.Ref()] = true
-	}
+	wasPublic := lists.Set(h.files, func(f File) object.FileRef { return f.Ref() }) // a new private file never has a known hash
 	added := slices.DeleteFunc(h.unknown, func(f *File) bool { return wasPublic[f.Ref()] })
 	added = slices.CompactFunc(added, func(a, b *File) bool { return a.Readers == b.Readers })
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -220,10 +221,7 @@ func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Na
 
 // Forget drops the given batches, except for the batches in postponed.
 func (m *RelayedBatches) Forget(batches, postponed []*branch.AcceptedBatch) {
-	stays := make(map[object.Hash]bool, len(postponed))
-	for _, a := range postponed {
-		stays[a.Batch.ID] = true
-	}
+	stays := lists.Set(postponed, func(a *branch.AcceptedBatch) object.Hash { return a.Batch.ID })
 
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/merge/cellwise"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
@@ -217,10 +218,7 @@ func (k *keySetter) checkClashes(target, source branch.Block) error {
 	if err != nil {
 		return err
 	}
-	isHeld := map[branch.TxID]bool{}
-	for _, f := range slices.Concat(k.reports...) {
-		isHeld[cmp.Or(f.Txs...)] = true
-	}
+	isHeld := lists.Set(slices.Concat(k.reports...), func(f hold.Fault) branch.TxID { return cmp.Or(f.Txs...) })
 
 	for i := range k.tables {
 		t, old, moved := &k.tables[i], source.ID, target.ID

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/merge/cellwise"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -43,10 +44,7 @@ func (s Site) FindMoved(ctx context.Context, seen, before, after branch.Block, i
 		return false, false, err
 	}
 	incoming, unseen := moved.steps[1], apart.steps[0]
-	isMoved := map[branch.TxID]bool{}
-	for _, x := range incoming {
-		isMoved[x.first().Tx] = true
-	}
+	isMoved := lists.Set(incoming, func(x *step) branch.TxID { return x.first().Tx })
 	lacked := slices.DeleteFunc(slices.Clone(apart.steps[1]), func(x *step) bool { return isMoved[x.first().Tx] })
 	signedOn, err := s.readSignedOn(ctx, slices.Concat(incoming, unseen))
 	if err != nil {

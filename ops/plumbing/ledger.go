@@ -130,6 +130,16 @@ func (r *Repository) LedgerAndBlock(ctx context.Context, id object.Hash) (*branc
 	return l, b, err
 }
 
+// LedgerAt returns the result of Ledger, and the block of a revision, or of HEAD if rev is empty.
+func (r *Repository) LedgerAt(ctx context.Context, rev string) (*branch.Ledger, branch.Block, error) {
+	b, err := r.Resolve(ctx, RevisionOrHead(rev))
+	if err != nil {
+		return nil, b, err
+	}
+	l, err := r.Ledger(ctx)
+	return l, b, err
+}
+
 // hasCurrentEdition reports whether the cached ledger l has the edition that Ledger would give it now.
 func (r *Repository) hasCurrentEdition(l *branch.Ledger) bool {
 	return l.Edition == r.EditionUnder(l.Directory) || r.isLedgerAhead.Load()

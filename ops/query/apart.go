@@ -172,11 +172,7 @@ func (v VerdictReader) Runs(ctx context.Context, id object.Hash) ([]object.Run, 
 	if runs, isKnown := v.byBatch[id]; isKnown {
 		return runs, nil
 	}
-	batch, err := v.ledger.Batch(ctx, id)
-	if err != nil {
-		return nil, err
-	}
-	runs, err := v.ledger.Verdicts(v.block).Runs(ctx, batch.Mark.Height, id)
+	runs, err := v.ledger.RunsAt(ctx, v.block, id)
 	if err == nil {
 		v.byBatch[id] = runs
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table/migration"
@@ -141,10 +142,7 @@ func listNewChunks(ctx context.Context, l *branch.Ledger, a, b branch.Block) (ch
 		sides[i], walkErr = l.Block(ctx, sides[i].Parent)
 	}
 
-	isSeen := map[object.Hash]bool{}
-	for _, e := range entries[0] {
-		isSeen[e.Batch] = true
-	}
+	isSeen := lists.Set(entries[0], func(e object.Entry) object.Hash { return e.Batch })
 	for _, e := range slices.Backward(entries[1]) {
 		if isSeen[e.Batch] {
 			continue

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/merge"
 	"aergo/ops/exchange"
 	"aergo/ops/merging"
@@ -72,10 +73,7 @@ func takeConflicts(ctx context.Context, r *plumbing.Repository, home exchange.Ho
 // addOverruled adds to m.Overruled the unresolved exclusions that m does not list yet. A daemon's answer
 // omits the exclusions of earlier merges, but the user must learn why their branch loses these changes.
 func addOverruled(m *exchange.MergeResult, exclusions []exchange.Exclusion) {
-	isListed := map[exchange.TxID]bool{}
-	for _, x := range slices.Concat(m.Excluded, m.Overruled) {
-		isListed[x.Transaction] = true
-	}
+	isListed := lists.Set(slices.Concat(m.Excluded, m.Overruled), func(x exchange.Exclusion) exchange.TxID { return x.Transaction })
 	for _, x := range exclusions {
 		if !x.Decided && !isListed[x.Transaction] {
 			m.Overruled = append(m.Overruled, x)

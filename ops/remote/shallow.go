@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -51,7 +52,7 @@ func (rc *Receiver) receiveWithin(
 		return nil, nil, fmt.Errorf("fetch: %w", err)
 	}
 
-	fresh, floor := setOf(rc.blocks), setOf(rc.Floor)
+	fresh, floor := lists.SetOf(rc.blocks), lists.SetOf(rc.Floor)
 	if before.IsNew() { // in a new clone every block is new, and only the depth counts
 		fresh = nil
 	}
@@ -107,10 +108,7 @@ func admitWithin(
 	if err != nil {
 		return nil, err
 	}
-	inFull := make(map[object.Hash]bool, len(s.Whole))
-	for _, b := range s.Whole {
-		inFull[b.ID] = true
-	}
+	inFull := lists.Set(s.Whole, func(b plumbing.DatedBlock) object.Hash { return b.ID })
 	// Validate the header-only blocks first, since the complete blocks build on them.
 	ids := slices.DeleteFunc(slices.Clone(rc.blocks), func(id object.Hash) bool { return inFull[id] })
 	for _, b := range s.Whole {
@@ -123,14 +121,6 @@ func admitWithin(
 		return before.IsWhole(ctx, rc.chain(), id)
 	}
 	return boundary, validateAll(ctx, r, rc, ids, func(id object.Hash) bool { return !inFull[id] })
-}
-
-func setOf(ids []object.Hash) map[object.Hash]bool {
-	set := make(map[object.Hash]bool, len(ids))
-	for _, id := range ids {
-		set[id] = true
-	}
-	return set
 }
 
 // prefetchNewBlocks asks a source to download the blocks that are reachable from base.Heads and whose headers

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo/ref"
 )
@@ -59,10 +60,7 @@ func (v Service) SetUpstream(ctx context.Context, name ref.Name, upstream string
 // forgetDeleted removes the upstreams of the branches that no longer exist.
 func forgetDeleted(ctx context.Context, r *plumbing.Repository, upstreams map[string]plumbing.Upstream) error {
 	branches, err := r.Refs.Branches(ctx)
-	exists := map[string]bool{}
-	for _, b := range branches {
-		exists[b.ID.String()] = true
-	}
+	exists := lists.Set(branches, func(b ref.Branch) string { return b.ID.String() })
 	maps.DeleteFunc(upstreams, func(id string, _ plumbing.Upstream) bool { return !exists[id] })
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 )
 
 // CompareOrders compares the orders in which a and b have run the calls that have created rows on both. It is
@@ -93,9 +94,6 @@ func (j *job) listCreators(chain []stretch) (calls []*footprint, _ error) {
 
 // selectShared returns the calls that are among others too.
 func selectShared(calls, others []*footprint) []*footprint {
-	isOther := map[branch.TxID]bool{}
-	for _, f := range others {
-		isOther[f.tx] = true
-	}
+	isOther := lists.Set(others, func(f *footprint) branch.TxID { return f.tx })
 	return slices.DeleteFunc(slices.Clone(calls), func(f *footprint) bool { return !isOther[f.tx] })
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/table"
@@ -139,10 +140,7 @@ func replacesRow(t branch.TxTrace) bool {
 func traceMovedEdits(
 	ctx context.Context, l *branch.Ledger, b branch.Block, shares []branch.TxTrace, chosen []object.Selection,
 ) (moved []branch.TxTrace, _ error) {
-	hasShare := map[branch.TxID]bool{}
-	for _, t := range shares {
-		hasShare[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] = true
-	}
+	hasShare := lists.Set(shares, func(t branch.TxTrace) branch.TxID { return branch.TxID{Batch: t.Batch.ID, Index: t.Index} })
 	for _, s := range chosen {
 		var idle []object.Selection
 		for i := s.First; i < s.First+s.Count; i++ {

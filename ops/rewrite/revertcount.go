@@ -120,11 +120,7 @@ func removeReached(
 		if unreached[id] == nil {
 			continue
 		}
-		batch, err := l.Batch(ctx, id)
-		if err != nil {
-			return err
-		}
-		earlier, err := l.Verdicts(parent).Runs(ctx, batch.Mark.Height, id)
+		earlier, err := l.RunsAt(ctx, parent, id)
 		if err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -64,10 +65,7 @@ func (all unshownWrites) find(
 		return traces, plumbing.IgnoreLacking(err)
 	}
 
-	hasTrace := map[branch.TxID]bool{}
-	for _, t := range traces {
-		hasTrace[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] = true
-	}
+	hasTrace := lists.Set(traces, func(t branch.TxTrace) branch.TxID { return branch.TxID{Batch: t.Batch.ID, Index: t.Index} })
 	var empty []branch.TxTrace
 	for _, w := range found {
 		id := branch.TxID{Batch: w.batch.ID, Index: w.index}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo/ref"
 	"aergo/server/postgres/command"
@@ -127,10 +128,7 @@ func (s *session) runLocking(p *portal, answer func() error) error {
 
 // missingRowLocks returns the names of the row locks for keys that the transaction does not hold yet.
 func (s *session) missingRowLocks(keys [][]byte) (names []string) {
-	seen := map[string]bool{}
-	for _, req := range s.block.locks {
-		seen[req.Name] = true
-	}
+	seen := lists.Set(s.block.locks, func(req locks.Request) string { return req.Name })
 	for _, key := range keys {
 		name := s.lockName(rowLock, string(key))
 		if !seen[name] {
