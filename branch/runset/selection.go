@@ -22,6 +22,24 @@ func ByBatch(items []object.Selection) map[object.Hash][]object.Run {
 	return runs
 }
 
+// Set holds transactions by batch, as ascending runs.
+type Set map[object.Hash][]object.Run
+
+// SetOf returns the transactions that items select.
+func SetOf(items []object.Selection) Set {
+	s := ByBatch(items)
+	for batch, runs := range s {
+		s[batch] = Union(runs)
+	}
+	return s
+}
+
+// Has reports whether s has a transaction.
+func (s Set) Has(batch object.Hash, index uint64) bool {
+	_, has := VerdictOf(s[batch], index)
+	return has
+}
+
 // Extend appends s, a range of a batch's transactions, to items. If s directly follows the last range in
 // items, Extend lengthens that range in place instead.
 func Extend(items []object.Selection, s object.Selection) []object.Selection {
@@ -35,9 +53,9 @@ func Extend(items []object.Selection, s object.Selection) []object.Selection {
 // Without returns items minus the transactions that are also selected in others. It keeps the order of items.
 func Without(items, others []object.Selection) []object.Selection {
 	var rest []object.Selection
-	named := ByBatch(others)
+	named := SetOf(others)
 	for _, s := range items {
-		for _, run := range Subtract([]object.Run{{First: s.First, Count: s.Count}}, named[s.Batch]) {
+		for _, run := range SubtractSorted([]object.Run{{First: s.First, Count: s.Count}}, From(named[s.Batch], s.First)) {
 			rest = append(rest, object.Selection{Batch: s.Batch, First: run.First, Count: run.Count})
 		}
 	}

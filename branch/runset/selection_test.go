@@ -32,3 +32,17 @@ func TestSelectionsJoinNeighboursAndKeepOrderOnRemoval(t *testing.T) {
 		t.Errorf("what is left keeps its order: %v", rest)
 	}
 }
+
+func TestWithoutSortsTheOthersOnce(t *testing.T) {
+	const n = 500
+	var items, others []object.Selection
+	for i := range uint64(n) {
+		first := (n - i) * 4
+		items, others = append(items, object.Selection{First: first, Count: 2}), append(others, object.Selection{First: first, Count: 1})
+	}
+	var rest []object.Selection
+	allocations := testing.AllocsPerRun(1, func() { rest = Without(items, others) })
+	if left := SetOf(rest); len(rest) != n || !left.Has(object.Hash{}, 5) || left.Has(object.Hash{}, 4) || allocations > 3*n {
+		t.Errorf("%d of %d are left, with %v allocations", len(rest), n, allocations)
+	}
+}
