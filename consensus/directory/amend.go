@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -40,10 +41,7 @@ func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
 			"the settings of this network can no longer be changed; other settings need a new network")
 	}
 
-	var settings []string
-	for _, s := range p.Settings {
-		settings = append(settings, s.String())
-	}
+	settings := lists.Map(p.Settings, Setting.String)
 	if _, err := parseSettings(settings); err != nil {
 		return nil, fmt.Errorf("proposal: %w", err)
 	}

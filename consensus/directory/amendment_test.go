@@ -16,7 +16,7 @@ func withOpenAmendment(t *testing.T) *Directory {
 	t.Helper()
 	d := networkDirectory()
 	d.Height, d.candidates["hal"].Resigned = 9, false
-	must.Do(t, d.check())
+	must.Do(t, d.check(&d.View))
 	d.amendments = []Amendment{
 		{Number: 1, By: "ada", Settings: []Setting{{SettingSeats, "5"}}, Until: 5000, Voters: []string{"ada", "hal"}, Yes: []string{"ada"}},
 	}

@@ -16,6 +16,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -46,6 +47,7 @@ type Directory struct {
 
 	editionOnce sync.Once
 	edition     uint64
+	next        atomic.Pointer[View] // see ViewAfter
 }
 
 // Block identifies a block by its ID, and holds the block's time.

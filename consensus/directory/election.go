@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/lists"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -39,11 +40,7 @@ type Vote struct {
 
 // Allotments returns the number of tokens that each identity may stake, sorted by the identity's name.
 func (v *View) Allotments() []Allotment {
-	all := make([]Allotment, 0, len(v.tokens))
-	for _, name := range slices.Sorted(maps.Keys(v.tokens)) {
-		all = append(all, Allotment{name, v.tokens[name]})
-	}
-	return all
+	return lists.Map(slices.Sorted(maps.Keys(v.tokens)), func(name string) Allotment { return Allotment{name, v.tokens[name]} })
 }
 
 // Candidates returns the candidates, sorted by name.
@@ -56,11 +53,7 @@ func (v *View) Candidate(name string) *Candidate { return v.candidates[name] }
 func (v *View) Votes() []Vote { return byName(v.votes) }
 
 func byName[T any](rows map[string]*T) []T {
-	all := make([]T, 0, len(rows))
-	for _, name := range slices.Sorted(maps.Keys(rows)) {
-		all = append(all, *rows[name])
-	}
-	return all
+	return lists.Map(slices.Sorted(maps.Keys(rows)), func(name string) T { return *rows[name] })
 }
 
 // Electorate returns candidates and votes by public key, for the consensus engine. Identities

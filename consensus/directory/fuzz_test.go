@@ -13,7 +13,7 @@ import (
 // Reading any row of the Directory gives either a valid entry or an error.
 func FuzzRow(f *testing.F) {
 	d := networkDirectory()
-	must.Do(f, d.check())
+	must.Do(f, d.check(&d.View))
 	for _, c := range []Change{
 		{Allot: &Allotment{"ben", 9}}, {Candidate: &Candidate{Name: "hal", Anchor: object.Hash{4}, Resigned: true}},
 		{Vote: &Vote{"ben", 3, "ada"}}, {Name: &Name{"ben", "x", object.Hash{5}, []string{"host:1", "host:2"}}},

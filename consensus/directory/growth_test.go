@@ -98,14 +98,28 @@ func TestViewAfterDecodesOnlyTheChangedPeople(t *testing.T) {
 		}
 		view, err := ReadView(t.Context(), tree)
 		must.Do(t, err)
-		d := &Directory{View: view}
 		tree = withRows(t, tree, append(personRows(people), sampleRow{table: tableGrants, key: []any{"p1", "*"}})...)
 		return testing.AllocsPerRun(3, func() {
-			_, err := d.ViewAfter(t.Context(), tree)
+			_, err := (&Directory{View: view}).ViewAfter(t.Context(), tree)
 			must.Do(t, err)
 		})
 	}
 	if few, many := countAllocations(50), countAllocations(500); many > 2*few {
 		t.Errorf("a new person takes %v allocations among 50, and %v among 500", few, many)
+	}
+}
+
+func TestViewAfterReadsAStateOnce(t *testing.T) {
+	tree := withRows(t, emptyTree(t), personRows(0)...)
+	view, err := ReadView(t.Context(), tree)
+	must.Do(t, err)
+	d := &Directory{View: view}
+	for i := 1; i <= 2; i++ { // two rival blocks
+		next := withRows(t, tree, personRows(i)...)
+		allocations := testing.AllocsPerRun(3, func() { view, err = d.ViewAfter(t.Context(), next) })
+		must.Do(t, err)
+		if allocations > 1 || len(view.identities) != 2 || view.Identity(fmt.Sprint("p", i)) == nil {
+			t.Errorf("block %d: a further call takes %v allocations, and has %v", i, allocations, view.Identities())
+		}
 	}
 }

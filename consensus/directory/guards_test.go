@@ -165,7 +165,7 @@ func TestRowsThatContradictEachOther(t *testing.T) {
 		d.amendmentRows = amendmentRows{proposed: proposed(1), ballots: []Ballot{{"ada", 1, true}}, enacted: map[uint64]uint64{1: 5}}
 		return d
 	}
-	must.Do(t, valid().check())
+	must.Do(t, valid().check(&valid().View))
 
 	for _, c := range []struct {
 		name   string
@@ -184,7 +184,7 @@ func TestRowsThatContradictEachOther(t *testing.T) {
 	} {
 		d := valid()
 		c.change(d)
-		if err := d.check(); err == nil || !strings.Contains(err.Error(), c.words) {
+		if err := d.check(&d.View); err == nil || !strings.Contains(err.Error(), c.words) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.words)
 		}
 	}

@@ -128,10 +128,6 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 		return fmt.Errorf("%w: edition %d does not support volumes and founding files", ErrInvalid, edition)
 	}
 
-	held := map[string]bool{}
-	for _, r := range d.keys {
-		held[r.Identity] = true
-	}
 	for k, r := range after.keys {
 		switch {
 		case !editions.Of(edition).PermanentNames && r.Replaces != Key{}:
@@ -141,16 +137,16 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 		case !editions.Of(edition).PermanentNames, d.keys[k] != nil:
 			continue
 		}
-		if why := d.nameViolation(after, r, held[r.Identity]); why != "" {
+		if why := d.nameViolation(after, r); why != "" {
 			return fmt.Errorf("%w: key %x cannot have the name %s: %s", ErrInvalid, k[:4], r.Identity, why)
 		}
 	}
 	return nil
 }
 
-// nameViolation explains why a new key may not have its name, and returns "" if it may. held is set if the
-// name has had keys before.
-func (d *Directory) nameViolation(after *View, r *KeyRecord, held bool) string {
+// nameViolation explains why a new key may not have its name, and returns "" if it may.
+func (d *Directory) nameViolation(after *View, r *KeyRecord) string {
+	held := len(d.Keys(r.Identity)) > 0 // the name has had keys before
 	name, current := r.Identity, d.keyOf(r.Identity)
 	switch {
 	case r.Key == d.Founder.Key && name != d.Founder.Name:

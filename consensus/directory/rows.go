@@ -72,16 +72,20 @@ func newView() View {
 
 // ReadView reads the rows of a state. The error wraps ErrInvalid if they do not form a valid Directory.
 func ReadView(ctx context.Context, tree state.Tree) (View, error) {
-	return readView(ctx, tree, newView(), false)
+	return readView(ctx, tree, newView(), nil)
 }
 
 // ViewAfter is like ReadView for a later state of d, but decodes only the people who differ. Each person adds
-// blocks, so a clone that read all people at each block would cost the square of their number.
+// blocks, so a clone that read all people at each block would cost the square of their number. It keeps its
+// last result, since a block is validated and then loaded.
 func (d *Directory) ViewAfter(ctx context.Context, tree state.Tree) (View, error) {
 	if d.root.IsZero() {
 		return ReadView(ctx, tree)
 	}
-	v := newView()
+	if next := d.next.Load(); next != nil && next.root == tree.Root() {
+		return *next, nil
+	}
+	v, fresh, isOnlyAdded := newView(), newView(), true
 	v.identities, v.keys, v.grants = maps.Clone(d.identities), maps.Clone(d.keys), slices.Clone(d.grants)
 	err := state.Diff(ctx, state.New(tree.Reader(), d.root), tree, func(k, old, new []byte) error {
 		_, name, _, err := rowkey.Split(k)
@@ -101,14 +105,21 @@ func (d *Directory) ViewAfter(ctx context.Context, tree state.Tree) (View, error
 		if new == nil {
 			return nil
 		}
-		return v.readEntry(k, new)
+		isOnlyAdded = isOnlyAdded && (old == nil || name == tableGrants)
+		return cmp.Or(v.readEntry(k, new), fresh.readEntry(k, new))
 	})
 	if err != nil { // the nodes of d may be missing, and only a full read can judge the state
 		return ReadView(ctx, tree)
 	}
 	v.grants = slices.DeleteFunc(v.grants, func(g Grant) bool { return g.May == None })
 	slices.SortFunc(v.grants, compareGrants)
-	return readView(ctx, tree, v, true)
+	if !isOnlyAdded { // a changed row may contradict one that has not changed
+		fresh = v
+	}
+	if v, err = readView(ctx, tree, v, &fresh); err == nil {
+		d.next.Store(&v)
+	}
+	return v, err
 }
 
 // isOfPeople reports whether a table has rows for each person.
@@ -121,12 +132,13 @@ func compareGrants(a, b Grant) int {
 	return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Pattern, b.Pattern))
 }
 
-// readView adds the rows of a state to v, and checks the result. If hasPeople is set, v has their rows.
-func readView(ctx context.Context, tree state.Tree, v View, hasPeople bool) (View, error) {
+// readView adds the rows of a state to v, and checks the result. If unchecked is not nil, v has the rows
+// of all people, and only those in unchecked can contradict others.
+func readView(ctx context.Context, tree state.Tree, v View, unchecked *View) (View, error) {
 	v.root = tree.Root()
 	c := tree.Cursor(ctx)
 	for ok := c.Seek(nil); ok; {
-		if _, name, _, err := rowkey.Split(c.Key()); err == nil && hasPeople && isOfPeople(name) {
+		if _, name, _, err := rowkey.Split(c.Key()); err == nil && unchecked != nil && isOfPeople(name) {
 			ok = c.Seek(rowkey.PrefixEnd(rowkey.TablePrefix(name)))
 			continue
 		}
@@ -138,7 +150,7 @@ func readView(ctx context.Context, tree state.Tree, v View, hasPeople bool) (Vie
 	if err := c.Err(); err != nil {
 		return View{}, err
 	}
-	if err := v.check(); err != nil {
+	if err := v.check(cmp.Or(unchecked, &v)); err != nil {
 		return View{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	return v, nil
@@ -341,9 +353,10 @@ func (g *Grant) brokenRule() string {
 }
 
 // check returns an error if rows contradict each other. Each key must belong to an identity, and an
-// identity's primary key must be one of its current keys. Only a client may have additional keys.
-func (v *View) check() error {
-	for _, k := range v.keys {
+// identity's primary key must be one of its current keys. Only a client may have additional keys. Of the
+// people, it checks those in some.
+func (v *View) check(some *View) error {
+	for _, k := range some.keys {
 		i := v.identities[k.Identity]
 		if i == nil {
 			return fmt.Errorf("key %x belongs to the unknown identity %q", k.Key[:4], k.Identity)
@@ -353,7 +366,7 @@ func (v *View) check() error {
 			return fmt.Errorf("key %x of %s is %s, which contradicts the identity's row", k.Key[:4], k.Identity, k.State)
 		}
 	}
-	for _, i := range v.identities {
+	for _, i := range some.identities {
 		if r := v.keys[i.Key]; i.Key != (Key{}) && (r == nil || r.Identity != i.Name) {
 			return fmt.Errorf("identity %s: its key is not in the table of keys", i.Name)
 		}

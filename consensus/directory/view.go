@@ -2,10 +2,12 @@ package directory
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -134,12 +136,7 @@ type View struct {
 
 // Identities returns all identities, sorted by name. The caller must not modify them.
 func (v *View) Identities() []*Identity {
-	all := make([]*Identity, 0, len(v.identities))
-	for _, i := range v.identities {
-		all = append(all, i)
-	}
-	slices.SortFunc(all, func(a, b *Identity) int { return strings.Compare(a.Name, b.Name) })
-	return all
+	return lists.Map(slices.Sorted(maps.Keys(v.identities)), v.Identity)
 }
 
 // Identity returns the identity with the given name, or nil if there is none.
