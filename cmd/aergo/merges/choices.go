@@ -25,15 +25,15 @@ func printSizes(s *ui.Streams, c *choices.Conflict) {
 // more, people turn to aergo conflicts, which tries them too.
 const triedMax = 100
 
-// countedMax is the number of conflicts up to which the report of a merge counts them by table and column.
-// Counting reads them all again, which would add half to the time of a large merge, so the report then leaves
-// it to aergo conflicts.
+// countedMax is the number of conflicts, new or old, up to which the report of a merge counts them by table
+// and column. Counting reads them all, which would add half to the time of a large merge and more to a small
+// one, so the report then leaves it to aergo conflicts.
 const countedMax = 500
 
 // tryChoices finds out which choices the printed report of a merge can offer. The merge is done, so an error
 // is only a warning.
 func (a Commands) tryChoices(ctx context.Context, r repo.API, m *repo.MergeResult) {
-	if m.CellCount > 1 && m.CellCount <= countedMax && !m.DryRun && !a.UI.JSON && !a.UI.IsMuted() {
+	if m.CellCount > 1 && max(m.CellCount, m.Open) <= countedMax && !m.DryRun && !a.UI.JSON && !a.UI.IsMuted() {
 		m.Counts, _ = r.CountConflicts(ctx, repo.OpenCellsRequest{At: m.Block.String()}) // the report does without
 	}
 	if len(m.Cells) == 0 || m.DryRun || max(m.Open, countOpen(*m)) > triedMax || a.UI.JSON || a.UI.IsMuted() {
