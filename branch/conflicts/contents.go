@@ -17,15 +17,11 @@ import (
 // Batches returns the distinct batches that are referred to by the conflict records and transaction statuses
 // in a state.
 func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
-	statuses, err := Statuses(ctx, tree)
-	if err != nil {
+	named := map[object.Hash]bool{}
+	if err := EachStatus(ctx, tree, func(tx cellmerge.Tx, _ Status) { named[tx.Batch] = true }); err != nil {
 		return nil, err
 	}
-	named := map[object.Hash]bool{}
-	for tx := range statuses {
-		named[tx.Batch] = true
-	}
-	err = each(ctx, tree, cellPrefix, func(_, record []byte) error {
+	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
 		a, err := decodeAlternative(record)
 		named[a.By.Batch] = true
 		return err

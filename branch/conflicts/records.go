@@ -13,6 +13,7 @@ package conflicts
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -305,12 +306,18 @@ func (s Status) encode() []byte {
 // Statuses returns all transaction statuses that a state records.
 func Statuses(ctx context.Context, tree state.Tree) (map[cellmerge.Tx]Status, error) {
 	out := map[cellmerge.Tx]Status{}
-	return out, each(ctx, tree, waitPrefix, func(k, record []byte) error {
-		tx, err := decodeTx(k[len(waitPrefix):])
-		if err == nil {
-			out[tx], err = decodeStatus(record)
+	return out, EachStatus(ctx, tree, func(tx cellmerge.Tx, s Status) { out[tx] = s })
+}
+
+// EachStatus calls fn with the statuses that a state records, in ascending order of their transactions.
+func EachStatus(ctx context.Context, tree state.Tree, fn func(cellmerge.Tx, Status)) error {
+	return each(ctx, tree, waitPrefix, func(k, record []byte) error {
+		tx, errKey := decodeTx(k[len(waitPrefix):])
+		s, err := decodeStatus(record)
+		if errKey == nil && err == nil {
+			fn(tx, s)
 		}
-		return err
+		return cmp.Or(errKey, err)
 	})
 }
 

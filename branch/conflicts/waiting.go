@@ -88,11 +88,8 @@ func Reindex(ctx context.Context, tree state.Tree) (edits []state.Edit, err erro
 		return edits, err
 	}
 
-	statuses, err := Statuses(ctx, tree)
 	edits = []state.Edit{{Key: []byte(heldPrefix), Value: heldRecord()}}
-	for tx, s := range statuses {
-		edits = append(edits, heldEdits(tx, Status{}, s)...)
-	}
+	err = EachStatus(ctx, tree, func(tx cellmerge.Tx, s Status) { edits = append(edits, heldEdits(tx, Status{}, s)...) })
 	slices.SortFunc(edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 	return edits, err
 }

@@ -61,10 +61,7 @@ func (r *round) findSharedDependents(changes []*change) []*change {
 		return r.appliedSince(lost, nil)
 	}
 	lost = slices.DeleteFunc(lost, func(c *change) bool { return !hasAdditions(c) })
-	isLost := map[cellmerge.Tx]bool{}
-	for _, c := range lost {
-		isLost[c.Tx] = true
-	}
+	isLost := txsOf(lost)
 	return slices.DeleteFunc(r.appliedSince(lost, nil), func(c *change) bool { return !isLost[originalOf(c)] })
 }
 
@@ -139,13 +136,18 @@ func (r *round) holdUnfounded() {
 
 func (r *round) holdReplayedDependents(isHopeful bool) {
 	asked := r.incoming(nil)
-	var missing []cellmerge.Tx
-	for _, c := range r.ends(asked) {
-		missing = append(missing, r.LackedBy(r.Target(), c.Position.Block)...)
+	if r.missing == nil {
+		var missing []cellmerge.Tx
+		for _, c := range r.ends(asked) {
+			missing = append(missing, r.LackedBy(r.Target(), c.Position.Block)...)
+		}
+		isAsked := txsOf(asked)
+		slices.SortFunc(missing, cellmerge.Tx.Compare)
+		r.missing = r.newRowIndex(slices.DeleteFunc(slices.Compact(missing), func(tx cellmerge.Tx) bool { return isAsked[tx] }))
 	}
 	g := newGraph(r)
 	g.isAskedFor, g.isHopeful = true, isHopeful
-	g.addAll(cellwise.InOrder(append(asked, r.readAll(slices.Concat(missing, r.list.order))...)))
+	g.addAll(r.withRelated(r.missing, append(asked, r.readAll(r.list.order)...)))
 	g.holdGroups()
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"aergo/internal/lists"
 	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
@@ -86,10 +87,7 @@ const (
 // holdFaults acts on the next report for which there is something to hold.
 func (r *round) holdFaults() {
 	for r.reportsDone < len(r.Reports) && !r.hasChanged {
-		isOld := map[faultID]bool{}
-		for _, f := range slices.Concat(r.Reports[:r.reportsDone]...) {
-			isOld[f.id()] = true
-		}
+		isOld := lists.Set(slices.Concat(r.Reports[:r.reportsDone]...), func(f Fault) faultID { return f.id() })
 		r.reportsDone++
 		r.mend(r.Reports[r.reportsDone-1], func(f *Fault) bool { return isOld[f.id()] })
 	}
@@ -134,10 +132,9 @@ func (r *round) holdFlaws(flaws []cellmerge.Flaw) {
 		return
 	}
 	slices.SortFunc(flaws, func(a, b cellmerge.Flaw) int { return cmp.Compare(a.Row, b.Row) })
-	faults := make([]Fault, len(flaws))
-	for i, flaw := range flaws {
-		faults[i] = Fault{Rows: []string{flaw.Row}, Words: "it cannot be merged with an earlier conflict in its row"}
-	}
+	faults := lists.Map(flaws, func(flaw cellmerge.Flaw) Fault {
+		return Fault{Rows: []string{flaw.Row}, Words: "it cannot be merged with an earlier conflict in its row"}
+	})
 	r.mend(faults, func(*Fault) bool { return true })
 }
 

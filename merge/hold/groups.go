@@ -5,29 +5,37 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/table/cellmerge"
 )
 
-// Dependents returns the transactions among waiting that depend on one of leaders, directly or not, in an
-// order in which they can be applied. All must wait or be given up at head.
-func Dependents(ctx context.Context, l *branch.Ledger, head branch.Block, leaders, waiting []cellmerge.Tx) ([]cellmerge.Tx, error) {
+// Absent finds the groups among some transactions that wait or are given up at a block. It is not safe for
+// concurrent use, and after an error its answers are meaningless.
+type Absent struct {
+	round *round
+	index *rowIndex
+}
+
+// ReadAbsent reads the rows of txs, which must be ascending.
+func ReadAbsent(ctx context.Context, l *branch.Ledger, head branch.Block, txs []cellmerge.Tx) (*Absent, error) {
 	r, err := Policy{}.compare(ctx, l, head, head)
 	if err != nil {
 		return nil, err
 	}
-	isLeader := map[cellmerge.Tx]bool{}
-	for _, tx := range leaders {
-		isLeader[tx] = true
-	}
-	g := newGraph(r)
-	var found []cellmerge.Tx
-	for unit := range g.split(r.readAll(slices.Concat(leaders, waiting))) {
-		if !slices.ContainsFunc(unit, func(c *change) bool { return isLeader[c.Tx] }) && g.findUnitLink(unit).on == nil {
+	return &Absent{r, r.newRowIndex(txs)}, r.Err()
+}
+
+// Dependents returns the transactions that depend on one for which isLeader is true, directly or not, in an
+// order in which they can be applied. It searches around the given ones.
+func (a *Absent) Dependents(around []cellmerge.Tx, isLeader func(cellmerge.Tx) bool) (found []cellmerge.Tx, _ error) {
+	r, g := a.round, newGraph(a.round)
+	for unit := range g.split(r.withRelated(a.index, r.readAll(around))) {
+		if !slices.ContainsFunc(unit, func(c *change) bool { return isLeader(c.Tx) }) && g.findUnitLink(unit).on == nil {
 			continue
 		}
 		g.addUnit(unit, link{})
 		for _, c := range unit {
-			if !isLeader[c.Tx] {
+			if !isLeader(c.Tx) {
 				found = append(found, c.Tx)
 			}
 		}
@@ -35,22 +43,21 @@ func Dependents(ctx context.Context, l *branch.Ledger, head branch.Block, leader
 	return found, r.Err()
 }
 
-// Groups sorts transactions that wait at head into groups. Each begins with its leader, which depends on none
-// of the others. A transaction that no block has applied is in no group.
-func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []cellmerge.Tx) ([][]cellmerge.Tx, error) {
-	r, err := Policy{}.compare(ctx, l, head, head)
-	if err != nil {
-		return nil, err
+// Groups returns the groups of some transactions, and of all that may be linked to them. Each begins with its
+// leader, which depends on none of the others. A transaction that no block has applied is in no group.
+func (a *Absent) Groups(around ...cellmerge.Tx) ([][]cellmerge.Tx, error) {
+	r := a.round
+	changes := r.withRelated(a.index, r.readAll(around))
+	if len(changes) == 1 {
+		return [][]cellmerge.Tx{{changes[0].Tx}}, r.Err()
 	}
 	g := newGraph(r)
-	for unit := range g.split(r.readAll(waiting)) {
+	for unit := range g.split(changes) {
 		g.addUnit(unit, g.findUnitLink(unit))
 	}
 	groups := make([][]cellmerge.Tx, len(g.groups))
 	for i, group := range g.groups {
-		for _, m := range group.members {
-			groups[i] = append(groups[i], m.Tx)
-		}
+		groups[i] = lists.Map(group.members, func(m *member) cellmerge.Tx { return m.Tx })
 	}
 	return groups, r.Err()
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
@@ -41,10 +42,7 @@ func (p Policy) FindEqualChanges(ctx context.Context, l *branch.Ledger, pick lin
 	if err != nil {
 		return nil, err
 	}
-	rows := map[string]bool{}
-	for _, w := range writes {
-		rows[w.row] = true
-	}
+	rows := lists.Set(writes, func(w movedWrite) string { return w.row })
 
 	f, results, unseen := newEqualFinder(r), derived.NewRecords(ctx, pick.Before), lineage.GroupByKey(r.unseen(rows), rows)
 	for _, w := range writes {

@@ -71,9 +71,10 @@ type job struct {
 	reportsDone  int
 	mayInterrupt bool
 	guard        cellwise.LoopGuard                  // watches the list since the last addition to stays
-	tracer       *lineage.Tracer                     // keeps what the rounds have found out
+	tracer       lineage.Tracer                      // keeps what the rounds have found out
 	outlines     map[object.Hash]map[string]*outline // by batch and group
 	decoded      map[cellmerge.Tx]*change            // by readAll, which most checks of a replay call
+	missing      *rowIndex                           // what the authors of a replay had, and the target lacks; built on demand
 
 	ctx    context.Context
 	ledger *branch.Ledger
@@ -82,15 +83,12 @@ type job struct {
 func (p Policy) newJob(ctx context.Context, l *branch.Ledger, sides branch.Sides) *job {
 	return &job{
 		Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{}, outlines: map[object.Hash]map[string]*outline{},
-		decoded: map[cellmerge.Tx]*change{}, ctx: ctx, ledger: l,
+		decoded: map[cellmerge.Tx]*change{}, tracer: lineage.NewBlankTracer(ctx), ctx: ctx, ledger: l,
 	}
 }
 
 // newRound returns the round that examines an attempt.
 func (j *job) newRound(a *cellwise.Attempt) *round {
-	if j.tracer == nil {
-		j.tracer = lineage.NewTracer(j.ctx, a.Outcome)
-	}
 	return &round{job: j, Attempt: a, past: a.History(), lives: j.tracer.With(a.Outcome)}
 }
 

@@ -79,7 +79,7 @@ func (r *round) findRepetitions(incoming []*change, readOurs func(rows map[strin
 	}
 
 	theirs, ours := lineage.GroupByKey(incoming, rows), lineage.GroupByKey(r.applied(readOurs(rows)), rows)
-	index := formIndex{r.Outcome, map[object.Hash]txSet{}, map[[2]object.Hash]bool{}}
+	index := formIndex{r.Outcome, map[object.Hash]runset.Set{}, map[[2]object.Hash]bool{}}
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
 		onTarget, earlier := newAdders(index), newAdders(index)
 		for _, s := range ours[row] {
@@ -134,17 +134,14 @@ func (a *adders) findForm(s step) *change {
 	return nil
 }
 
-// txSet holds transactions by batch.
-type txSet = map[object.Hash][]object.Run
-
 // formIndex tells which transactions are forms of one another. Its caches are by block.
 type formIndex struct {
 	*cellwise.Outcome
-	originals map[object.Hash]txSet
+	originals map[object.Hash]runset.Set
 	overlaps  map[[2]object.Hash]bool
 }
 
-func (x formIndex) listOriginals(c *change) txSet {
+func (x formIndex) listOriginals(c *change) runset.Set {
 	if x.originals[c.Position.Block] == nil {
 		x.originals[c.Position.Block] = x.ListReplaced(c)
 	}
@@ -169,15 +166,15 @@ func (x formIndex) haveOneOriginal(a, b *change) bool {
 }
 
 // isAmong reports whether c is one of originals, or restores one by reverting its revert.
-func isAmong(c *change, originals txSet) bool {
-	if mark, ok := c.Body.Revert(); ok && mark.Restores && runset.Has(originals[mark.Original.Batch], mark.Original.Index) {
+func isAmong(c *change, originals runset.Set) bool {
+	if mark, ok := c.Body.Revert(); ok && mark.Restores && originals.Has(mark.Original.Batch, mark.Original.Index) {
 		return true
 	}
-	return runset.Has(originals[c.Batch], c.Index)
+	return originals.Has(c.Batch, c.Index)
 }
 
 // overlap reports whether two sets have a transaction in common.
-func overlap(a, b txSet) bool {
+func overlap(a, b runset.Set) bool {
 	for batch, runs := range a {
 		if both := slices.Concat(runs, b[batch]); runset.Count(runset.Union(both)) < runset.Count(both) {
 			return true

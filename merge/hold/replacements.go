@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/merge/cellwise"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
@@ -83,20 +84,14 @@ func FindReplacements(ctx context.Context, l *branch.Ledger, head branch.Block, 
 	later := r.appliedSince(originals, rowsOf(originals))
 	found := r.pairReplacements(originals, later)
 
-	var replacements []*change
-	for _, x := range found {
-		replacements = append(replacements, x.change)
-	}
+	replacements := lists.Map(found, func(x Replacement) *change { return x.change })
 	reverts := r.findCancelled(replacements, later)
 	return slices.DeleteFunc(found, func(x Replacement) bool { return reverts[x.By] != nil }), r.Err()
 }
 
 // findCancelled returns, for those of some transactions that later ones cancel out, the last of these.
 func (r *round) findCancelled(changes, later []*change) map[cellmerge.Tx]*change {
-	leads := map[cellmerge.Tx]bool{}
-	for _, c := range changes {
-		leads[c.Tx] = true
-	}
+	leads := txsOf(changes)
 	g := newGraph(r)
 	for _, c := range cellwise.InOrder(slices.Concat(changes, later)) {
 		if leads[c.Tx] {
@@ -124,7 +119,7 @@ func (r *round) pairReplacements(originals, candidates []*change) (found []Repla
 			byRow[string(op.Key)] = append(byRow[string(op.Key)], c)
 		}
 	}
-	index := formIndex{r.Outcome, map[object.Hash]txSet{}, nil}
+	index := formIndex{r.Outcome, map[object.Hash]runset.Set{}, nil}
 	for _, c := range cellwise.InOrder(slices.Clone(candidates)) {
 		replaced := index.listOriginals(c)
 		if len(replaced) == 0 || r.lives.IsChoice(c) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/merge/cellwise"
 	"aergo/merge/lineage"
 	"aergo/repo/object"
@@ -145,6 +146,10 @@ func (r *round) ends(changes []*change) (found []*change) {
 		found = append(found, line[0], line[len(line)-1])
 	}
 	return cellwise.InOrder(found)
+}
+
+func txsOf(changes []*change) map[cellmerge.Tx]bool {
+	return lists.Set(changes, func(c *change) cellmerge.Tx { return c.Tx })
 }
 
 // cell is a field of a row, or with cellmerge.Existence the row as a whole.

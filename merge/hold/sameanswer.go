@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/branch/runset"
 	"aergo/merge/cellwise"
 	"aergo/merge/lineage"
 	"aergo/repo/object"
@@ -77,7 +78,7 @@ func (r *round) findSpareAnswer(c clash) []*change {
 
 // haveAdditions reports whether one of some transactions adds to a cell. Their replacement is then a split
 // or an amendment, and no answer.
-func (r *round) haveAdditions(all txSet) bool {
+func (r *round) haveAdditions(all runset.Set) bool {
 	var txs []cellmerge.Tx
 	for batch, runs := range all {
 		for _, run := range runs {

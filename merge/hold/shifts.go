@@ -3,6 +3,7 @@ package hold
 import (
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/merge/cellwise"
 	"aergo/merge/lineage"
 	"aergo/table/operation"
@@ -90,9 +91,6 @@ func (r *round) findFirst(own *lineage.Shift, s step) *change {
 	if own.IsTypedOver() {
 		return s.Change
 	}
-	rows := map[string]bool{}
-	for _, row := range own.Keys {
-		rows[row] = true
-	}
+	rows := lists.SetOf(own.Keys)
 	return cellwise.InOrder(append(r.applied(r.ReadOnlyIn(own.Block, r.past.Before(s.Tx), rows)), s.Change))[0]
 }

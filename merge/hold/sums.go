@@ -3,6 +3,7 @@ package hold
 import (
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
 	"aergo/table/operation"
@@ -76,10 +77,7 @@ func (a *auditor) chooseExpected(at cell) {
 
 // bookCalls adds what the incoming calls do.
 func (a *auditor) bookCalls() {
-	rows := make([]string, len(a.cells))
-	for i, at := range a.cells {
-		rows[i] = at.row
-	}
+	rows := lists.Map(a.cells, func(at cell) string { return at.row })
 	if len(rows) == 0 {
 		return
 	}

@@ -206,9 +206,32 @@ func (w *world) waiting(person int) [][]cellmerge.Tx {
 	if len(statuses) == 0 {
 		return nil
 	}
-	groups, err := hold.Groups(w.t.Context(), w.Ledger, w.heads[person], slices.Collect(maps.Keys(statuses)))
+	txs := slices.SortedFunc(maps.Keys(statuses), cellmerge.Tx.Compare)
+	absent, err := hold.ReadAbsent(w.t.Context(), w.Ledger, w.heads[person], txs)
 	must.Do(w.t, err)
+	groups, err := absent.Groups(txs...)
+	must.Do(w.t, err)
+	w.checkEachGroup(absent, txs, groups[:min(len(groups), 8)])
 	return groups
+}
+
+// checkEachGroup compares a search around one member of each group with that among all transactions.
+func (w *world) checkEachGroup(absent *hold.Absent, all []cellmerge.Tx, groups [][]cellmerge.Tx) {
+	for _, group := range groups {
+		around, err := absent.Groups(group[len(group)-1])
+		must.Do(w.t, err)
+		if !slices.ContainsFunc(around, func(found []cellmerge.Tx) bool { return slices.Equal(found, group) }) {
+			w.t.Fatalf("the search around a member of %v finds %v", group, around)
+		}
+		isLeader := func(tx cellmerge.Tx) bool { return tx == group[0] }
+		got, err := absent.Dependents(group[:1], isLeader)
+		must.Do(w.t, err)
+		want, err := absent.Dependents(all, isLeader)
+		must.Do(w.t, err)
+		if !slices.Equal(got, want) {
+			w.t.Fatalf("the search around %v finds the dependents %v, want %v", group[0], got, want)
+		}
+	}
 }
 
 // decide drops or replays a waiting group. Unlike a merge, a replay may be refused.

@@ -75,6 +75,7 @@ type Tracer struct {
 
 	reloads map[reload]bool
 	keys    map[tableAt]*Key
+	guessed map[tableAt]bool
 	shifts  map[tableAt]map[string]*Shift
 	added   map[cellmerge.Tx]map[tableRow]string // the keys of the rows that a transaction adds
 
@@ -89,11 +90,15 @@ type tableAt struct {
 
 // NewTracer returns a Tracer for the history of sides.
 func NewTracer(ctx context.Context, sides *cellwise.Outcome) *Tracer {
-	t := Tracer{
-		ctx: ctx, reloads: map[reload]bool{}, keys: map[tableAt]*Key{}, shifts: map[tableAt]map[string]*Shift{},
+	return NewBlankTracer(ctx).With(sides)
+}
+
+// NewBlankTracer returns a Tracer without sides. It is for calls of With, and keeps no attempt in memory.
+func NewBlankTracer(ctx context.Context) Tracer {
+	return Tracer{
+		ctx: ctx, reloads: map[reload]bool{}, keys: map[tableAt]*Key{}, shifts: map[tableAt]map[string]*Shift{}, guessed: map[tableAt]bool{},
 		added: map[cellmerge.Tx]map[tableRow]string{}, arrivals: map[cellmerge.Block]map[cellmerge.Tx][]Arrival{},
 	}
-	return t.With(sides)
 }
 
 // With returns a Tracer for another attempt to merge the same sides. It shares what t has found out.

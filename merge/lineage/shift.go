@@ -44,7 +44,11 @@ func (s *Shift) IsTypedOver() bool { return len(s.Keys) == 1 }
 
 // IsGuessed reports whether a table has a key that nobody has stated at a block.
 func (t *Tracer) IsGuessed(at cellmerge.Block, tableID string) bool {
-	return isGuessed(t.readSchema(at, tableID))
+	id := tableAt{at, tableID}
+	if _, ok := t.guessed[id]; !ok {
+		t.guessed[id] = isGuessed(t.readSchema(at, tableID))
+	}
+	return t.guessed[id]
 }
 
 func isGuessed(schema []byte) bool {

@@ -240,11 +240,11 @@ func findCause(ctx context.Context, l *branch.Ledger, head branch.Block, tx exch
 	if !status.Waits() {
 		return "", nil
 	}
-	groups, err := GroupsAt(ctx, l, head)
-	if err != nil {
+	groups := GroupsAt(ctx, l, head)
+	group := groups.Of(tx)
+	if err := groups.Err(); err != nil {
 		return "", err
 	}
-	group := groups.Of(tx)
 	if status, err = conflicts.StatusOf(ctx, l.State(head), cellmerge.Tx(group[0])); err != nil {
 		return "", err
 	}

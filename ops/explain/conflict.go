@@ -247,8 +247,7 @@ func (b *conflictBuilder) load(ctx context.Context, read *OperationReader) (err 
 	return nil
 }
 
-// OperationReader reads the operations of transactions. It is fast if they are read in the order of their
-// batch.
+// OperationReader reads the operations of transactions.
 type OperationReader struct {
 	chunks  branch.ChunkReader
 	batches map[object.Hash]branch.Batch // those that were loaded

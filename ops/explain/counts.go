@@ -9,7 +9,6 @@ import (
 	"aergo/branch"
 	"aergo/contract/resolver"
 	"aergo/ops/exchange"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table/equal"
@@ -18,11 +17,7 @@ import (
 
 // CountConflicts counts the conflicts that OpenCells would list, by table and column.
 func (v Service) CountConflicts(ctx context.Context, req OpenCellsRequest) ([]exchange.ConflictCount, error) {
-	head, err := v.repo.Resolve(ctx, plumbing.RevisionOrHead(req.At))
-	if err != nil {
-		return nil, err
-	}
-	l, err := v.repo.Ledger(ctx)
+	l, head, err := v.repo.LedgerAt(ctx, req.At)
 	if err != nil {
 		return nil, err
 	}

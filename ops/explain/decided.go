@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/repo/store"
 	"aergo/table"
@@ -51,10 +52,7 @@ func DecidedCells(
 	var cells []*OpenRecord
 	reader := NewOperationReader(l)
 	for _, was := range before.Cells {
-		remains := map[exchange.TxID]bool{}
-		for _, x := range after.cell(was.Row, was.Field).Others {
-			remains[x.Tx] = true
-		}
+		remains := lists.Set(after.cell(was.Row, was.Field).Others, func(x Option) exchange.TxID { return x.Tx })
 		gone := slices.DeleteFunc(slices.Clone(was.Others), func(x Option) bool { return remains[x.Tx] })
 		replacesShown := func(x Option) bool {
 			return !x.Waits || isDone(x.Tx) && !onlyAddsTo(ctx, reader, x.Tx, was)

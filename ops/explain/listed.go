@@ -35,13 +35,10 @@ func FindListings(ctx context.Context, l *branch.Ledger, head branch.Block, item
 		candidates[tx] = true
 	}
 
-	named, closed := runset.ByBatch(items), map[exchange.TxID]bool{}
-	for batch, runs := range named {
-		named[batch] = runset.Union(runs)
-	}
+	named, closed := runset.SetOf(items), map[exchange.TxID]bool{}
 	for _, tx := range slices.SortedFunc(maps.Keys(candidates), exchange.TxID.Compare) {
 		switch {
-		case !runset.Has(named[tx.Batch], tx.Index):
+		case !named.Has(tx.Batch, tx.Index):
 		case out.Standings[cellmerge.Tx(tx)].IsAbsent:
 		case len(out.Listing(tx)) > 0:
 			out.Open = append(out.Open, tx)

@@ -76,10 +76,7 @@ func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *ex
 	if err != nil {
 		return u, err
 	}
-	overruled := map[exchange.TxID]bool{}
-	for _, x := range m.Overruled {
-		overruled[x.Transaction] = true
-	}
+	overruled := lists.Set(m.Overruled, func(x exchange.Exclusion) exchange.TxID { return x.Transaction })
 	changed, err := conflicts.DifferingStatuses(ctx, l.State(g.Before), l.State(g.After), nil)
 	if err != nil {
 		return u, err
@@ -133,7 +130,7 @@ func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *ex
 	if cells, err = withoutFollowers(ctx, l, g.After, cells); err != nil {
 		return u, err
 	}
-	if cells, err = Fold(ctx, l, g.After, cells); err != nil {
+	if cells, err = GroupsAt(ctx, l, g.After).Fold(cells); err != nil {
 		return u, err
 	}
 	m.CellCount = uint64(len(cells))

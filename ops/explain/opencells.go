@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -34,11 +35,7 @@ const pageRows, firstPageRows = 512, 8
 // a time. It needs only the state at the revision. So in a shallow clone, only two things can be missing from
 // the result: the authors, and the values of conflicts from edition 1.
 func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest, fn func(exchange.OpenCell) error) error {
-	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(req.At))
-	if err != nil {
-		return err
-	}
-	l, err := r.Ledger(ctx)
+	l, head, err := r.LedgerAt(ctx, req.At)
 	if err != nil {
 		return err
 	}
@@ -67,16 +64,13 @@ func EachRecordPage(ctx context.Context, l *branch.Ledger, head branch.Block, re
 	if err != nil {
 		return err
 	}
-	groups, err := GroupsAt(ctx, l, head)
-	if err != nil {
-		return err
-	}
+	groups := GroupsAt(ctx, l, head)
 	for from, size := 0, firstPageRows; from < len(rows); from, size = from+size, pageRows {
 		records, err := reader.read(ctx, rows[from:min(from+size, len(rows))])
 		if err != nil {
 			return err
 		}
-		if err := visitPage(ctx, reader, groups.Fold(records.Cells), fn); err != nil {
+		if err := visitPage(ctx, reader, groups, records.Cells, fn); err != nil {
 			return err
 		}
 	}
@@ -119,9 +113,12 @@ func stateKeysOf(ctx context.Context, s query.Snapshot, rows []exchange.RowKey) 
 	return slices.Compact(slices.Sorted(slices.Values(rowsOf(named)))), nil
 }
 
-func visitPage(ctx context.Context, r *recordReader, cells []*OpenRecord, fn func([]*OpenRecord) error) error {
-	cells, err := withoutFollowers(ctx, r.ledger, r.block, cells)
+func visitPage(ctx context.Context, r *recordReader, groups *Groups, cells []*OpenRecord, fn func([]*OpenRecord) error) error {
+	cells, err := groups.Fold(cells)
 	if err != nil {
+		return err
+	}
+	if cells, err = withoutFollowers(ctx, r.ledger, r.block, cells); err != nil {
 		return err
 	}
 	return fn(cells)
@@ -135,11 +132,8 @@ func eachWithoutCell(ctx context.Context, r *recordReader, groups *Groups, fn fu
 		return err
 	}
 	for page := range slices.Chunk(txs, pageRows) {
-		cells := make([]*OpenRecord, len(page))
-		for i, tx := range page {
-			cells[i] = &OpenRecord{Others: []Option{{Tx: tx, Waits: true}}}
-		}
-		if err := visitPage(ctx, r, groups.Fold(cells), fn); err != nil {
+		cells := lists.Map(page, func(tx exchange.TxID) *OpenRecord { return &OpenRecord{Others: []Option{{Tx: tx, Waits: true}}} })
+		if err := visitPage(ctx, r, groups, cells, fn); err != nil {
 			return err
 		}
 	}

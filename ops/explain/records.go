@@ -40,7 +40,7 @@ type Option struct {
 	// Value is the encoded value, or nil if the value is absent. For a row as a whole it is the encoded row.
 	Value []byte
 	Waits bool
-	// Dependents are the transactions that wait with this one. Only [Fold] sets them.
+	// Dependents are the transactions that wait with this one. Only [Groups.Fold] sets them.
 	Dependents []exchange.TxID
 	// IsEarlier is true if this candidate value comes from a conflict that was recorded in the format of
 	// edition 1.
@@ -108,11 +108,6 @@ func (r *Records) Cell(row, field string) *OpenRecord {
 // Against returns the cells with unresolved conflicts that make tx wait, or that show a different value than
 // tx wrote.
 func (r *Records) Against(tx exchange.TxID) []*OpenRecord { return r.byTx[tx] }
-
-// InCells returns the transactions for which [Records.Against] has cells, in ascending order.
-func (r *Records) InCells() []exchange.TxID {
-	return slices.SortedFunc(maps.Keys(r.byTx), exchange.TxID.Compare)
-}
 
 // Listing returns the conflicting cells that list a value written by tx among their competing values, as a
 // cell-by-cell merge records them. It omits the cells because of which the whole of tx waits unapplied, and
@@ -226,16 +221,17 @@ func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block, d de
 	r := &recordReader{
 		ledger: l, block: b, tree: conflicts.Cached(l.State(b)), operations: NewOperationReader(l), detail: d,
 		waiting: map[string][]cellmerge.Tx{}, edition1Disputes: map[string][]conflictsv1.Dispute{},
+		statuses: map[cellmerge.Tx]conflicts.Status{},
 	}
-	var err error
-	if isLazy {
-		r.statuses = map[cellmerge.Tx]conflicts.Status{}
-	} else if r.statuses, err = conflicts.Statuses(ctx, r.tree); err != nil {
-		return nil, err
-	}
-	for _, tx := range slices.SortedFunc(maps.Keys(r.statuses), cellmerge.Tx.Compare) {
-		if s := r.statuses[tx]; s.Waits() && (s.Row != "" || d != noValues) {
+	add := func(tx cellmerge.Tx, s conflicts.Status) {
+		r.statuses[tx] = s
+		if s.Waits() && (s.Row != "" || d != noValues) {
 			r.waiting[s.Row] = append(r.waiting[s.Row], tx)
+		}
+	}
+	if !isLazy {
+		if err := conflicts.EachStatus(ctx, r.tree, add); err != nil {
+			return nil, err
 		}
 	}
 
@@ -409,7 +405,8 @@ func (r *recordReader) edition1Option(ctx context.Context, d *conflictsv1.Disput
 		}
 	}
 	if !x.Waits {
-		x.Value, err = cellAt(ctx, r.ledger, left.Head, d.Key, d.Field)
+		x.Value, err = r.ledger.RowAt(ctx, left.Head, d.Key)
+		x.Value = cellOf(x.Value, d.Field)
 	}
 	return x, err
 }
@@ -418,13 +415,4 @@ func (r *recordReader) edition1Option(ctx context.Context, d *conflictsv1.Disput
 func isAtomic(ctx context.Context, read *OperationReader, tx exchange.TxID) (bool, error) {
 	ops, _, err := read.Read(ctx, tx)
 	return len(ops) != 1 || ops[0].Flags&(table.Exact|table.Force) != 0, err
-}
-
-func cellAt(ctx context.Context, l *branch.Ledger, block object.Hash, row []byte, field string) ([]byte, error) {
-	b, err := l.Block(ctx, block)
-	if err != nil {
-		return nil, err
-	}
-	fields, _, err := l.State(b).Get(ctx, row)
-	return cellOf(fields, field), err
 }

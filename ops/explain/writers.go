@@ -113,7 +113,7 @@ func (s *writerSearch) matchBlock(ctx context.Context, at branch.Block, before, 
 	wanted := func(key []byte) bool { return changed[string(key)] != nil }
 	return eachWrite(ctx, s.ledger, at, body, wanted, func(t declaredWrite) error {
 		for _, q := range changed[string(t.access.Key)] {
-			if t.writes(q.field) {
+			if ChangesField(&t.access, q.field) {
 				w := *q.to
 				w.Author, w.Time, w.Transaction = t.batch.Author, exchange.TimeOf(t.batch.TimeMillis), exchange.TxID{Batch: t.batch.ID, Index: t.index}
 			}
@@ -130,14 +130,14 @@ func sameCell(a, b []byte, field string) bool {
 	return value.Same(cellOf(a, field), cellOf(b, field))
 }
 
-// writes reports whether t, a write in a transaction's access list, may change the named field. It is always
-// true if the name is empty, which stands for any field.
-func (t *declaredWrite) writes(field string) bool {
+// ChangesField reports whether a, a write in a transaction's access list, may change the named field. It is
+// always true if the name is empty, which stands for any field.
+func ChangesField(a *execution.Access, field string) bool {
 	switch {
 	case field == "":
 		return true
-	case t.access.Part == execution.PartField:
-		return t.access.Field == field
+	case a.Part == execution.PartField:
+		return a.Field == field
 	}
-	return t.access.Part == execution.PartRow && t.access.Mode == execution.Write
+	return a.Part == execution.PartRow && a.Mode == execution.Write
 }

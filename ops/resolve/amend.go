@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/format/form"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -164,7 +165,7 @@ func (s *rowResolver) amend(ctx context.Context, tx exchange.TxID) ([]exchange.T
 		return nil, err
 	}
 	specs = withValues(specs, put)
-	s.amended[len(s.amended)-1].Operations = operationsOf(specs)
+	s.amended[len(s.amended)-1].Operations = lists.Map(specs, operationOf)
 
 	p := branch.NewPendingBatch(s.head)
 	if err := s.addTransactions(ctx, p, [][]table.Spec{specs}); err != nil {
@@ -266,11 +267,7 @@ func (s *rowResolver) readFragment(ctx context.Context, tx exchange.TxID, key, r
 	if err != nil || !existed {
 		return nil, false, err
 	}
-	source, err := s.ledger.Block(ctx, merged.Absorbed)
-	if err != nil {
-		return nil, false, err
-	}
-	whole, _, err := s.ledger.State(source).Get(ctx, key)
+	whole, err := s.ledger.RowAt(ctx, merged.Absorbed, key)
 	if err != nil {
 		return nil, false, err
 	}
@@ -339,11 +336,8 @@ func withValues(specs []table.Spec, put table.Spec) (out []table.Spec) {
 	return out
 }
 
-func operationsOf(specs []table.Spec) (ops []exchange.Operation) {
-	for _, s := range specs {
-		ops = append(ops, exchange.Operation{Code: s.Code, Flags: s.Flags, Table: s.Table, Key: s.Key, Fields: slices.Clone(s.Fields)})
-	}
-	return ops
+func operationOf(s table.Spec) exchange.Operation {
+	return exchange.Operation{Code: s.Code, Flags: s.Flags, Table: s.Table, Key: s.Key, Fields: slices.Clone(s.Fields)}
 }
 
 // noteApplied adds a transaction to the report.

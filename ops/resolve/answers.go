@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -201,7 +202,7 @@ func (s *rowResolver) resign(ctx context.Context, onRefusal func(leader exchange
 			}
 			s.rewritten = append(s.rewritten, t.ID)
 			if i == 0 {
-				a.claim.Operations = operationsOf(specs)
+				a.claim.Operations = lists.Map(specs, operationOf)
 				explain.NameFields(names, a.claim.Operations)
 			}
 		}

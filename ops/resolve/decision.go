@@ -1,6 +1,7 @@
 package resolve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,7 +76,11 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 			change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, head: head, message: message,
 			groups: map[object.Hash]*explain.Groups{},
 		}
-		if err := fn(d); err != nil || d.head.ID == head.ID {
+		err = fn(d)
+		for _, g := range d.groups {
+			err = cmp.Or(g.Err(), err)
+		}
+		if err != nil || d.head.ID == head.ID {
 			return err
 		}
 
@@ -164,12 +169,6 @@ func (d *decisionBuilder) addTransactions(ctx context.Context, p *branch.Pending
 type originalTx struct {
 	batch branch.Batch
 	index uint64
-}
-
-// load reads the batch of tx.
-func (d *decisionBuilder) load(ctx context.Context, tx exchange.TxID) (originalTx, error) {
-	batch, err := d.ledger.Batch(ctx, tx.Batch)
-	return originalTx{batch, tx.Index}, err
 }
 
 func (o originalTx) id() exchange.TxID { return exchange.TxID{Batch: o.batch.ID, Index: o.index} }

@@ -86,12 +86,8 @@ func (d *decisionBuilder) rowWithout(ctx context.Context, from originalTx, ops [
 			}
 		}
 	}
-	b, err := l.Block(ctx, at)
-	if err != nil {
-		return nil, err
-	}
-	row, ok, err := l.State(b).Get(ctx, key)
-	if err != nil || !ok {
+	row, err := l.RowAt(ctx, at, key)
+	if err != nil || row == nil {
 		return nil, err
 	}
 	for _, op := range slices.Backward(ops) {

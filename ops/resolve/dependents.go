@@ -13,7 +13,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table"
-	"aergo/table/value"
 )
 
 // waitingTx is a waiting transaction with its operations, in their stored and their decoded form.
@@ -25,22 +24,20 @@ type waitingTx struct {
 	chunk     *object.Chunk
 }
 
-// txReader reads transactions. It is fast if they are read in the order of their batch.
-type txReader struct {
-	operations *explain.OperationReader
-}
+// txReader reads transactions.
+type txReader struct{ *explain.OperationReader }
 
 func (d *decisionBuilder) newTxReader() *txReader {
-	return &txReader{operations: explain.NewOperationReader(d.ledger)}
+	return &txReader{explain.NewOperationReader(d.ledger)}
 }
 
 func (r *txReader) read(ctx context.Context, tx exchange.TxID) (w waitingTx, err error) {
-	if w.batch, err = r.operations.Batch(ctx, tx.Batch); err != nil {
+	if w.batch, err = r.Batch(ctx, tx.Batch); err != nil {
 		return w, err
 	}
 	w.index = tx.Index
-	w.ops, w.described, err = r.operations.Read(ctx, tx)
-	w.signed, w.chunk = r.operations.Last()
+	w.ops, w.described, err = r.Read(ctx, tx)
+	w.signed, w.chunk = r.Last()
 	return w, err
 }
 
@@ -168,8 +165,11 @@ func (s dependentSearch) findReady(ctx context.Context) (ready []exchange.TxID, 
 
 // isReady reports whether w is a dependent, and finds the values that its author saw.
 func (s dependentSearch) isReady(ctx context.Context, w waitingTx) (bool, error) {
-	depends := false
-	for _, i := range w.firstOfEachRow() {
+	first := w.firstOfEachRow()
+	if !slices.ContainsFunc(first, func(i int) bool { return s.isNew[string(w.ops[i].Key)] || s.refersToNew(&w.ops[i]) }) {
+		return false, nil
+	}
+	for _, i := range first {
 		op := &w.ops[i]
 		row, _, err := s.readRow(ctx, op.Key)
 		if err != nil {
@@ -178,18 +178,17 @@ func (s dependentSearch) isReady(ctx context.Context, w waitingTx) (bool, error)
 		if len(explain.Disagreements(op, row, false)) > 0 {
 			return false, nil
 		}
-		depends = depends || s.isNew[string(op.Key)] || s.refersToNew(op, w.described[i].Fields)
 	}
-	return depends, nil
+	return true, nil
 }
 
 // refersToNew reports whether an operation writes a reference to a new row. Fields that make no valid row
 // refer to nothing.
-func (s dependentSearch) refersToNew(op *table.Op, fields []value.Field) bool {
+func (s dependentSearch) refersToNew(op *table.Op) bool {
 	if op.Code.IsDelta() || op.Code == table.Del || op.Code == table.Define {
 		return false
 	}
-	row, err := table.AppendRow(nil, slices.DeleteFunc(slices.Clone(fields), func(f value.Field) bool { return value.Absent(f.Enc) }))
+	row, err := encodeWritten(op)
 	if err != nil {
 		return false
 	}

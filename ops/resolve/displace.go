@@ -189,8 +189,8 @@ func (d *decisionBuilder) omitDisplaced(res *merge.Result, items []object.Select
 	if len(res.Holds) == 0 {
 		return
 	}
-	asked, count := runset.ByBatch(items), len(res.Excluded)
-	res.Excluded = slices.DeleteFunc(res.Excluded, func(x merge.Exclusion) bool { return !runset.Has(asked[x.Batch], x.Index) })
+	asked, count := runset.SetOf(items), len(res.Excluded)
+	res.Excluded = slices.DeleteFunc(res.Excluded, func(x merge.Exclusion) bool { return !asked.Has(x.Batch, x.Index) })
 	d.hasDisplaced = d.hasDisplaced || len(res.Excluded) < count || res.Dropped > 0
 	res.Dropped, res.Again = 0, nil
 }

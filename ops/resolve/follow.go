@@ -35,10 +35,7 @@ func (o orderStep) signUnreplayable(ctx context.Context, first int) error {
 	if len(failed) == 0 {
 		return nil
 	}
-	groups, err := o.groupsAt(ctx, o.head)
-	if err != nil {
-		return err
-	}
+	groups := o.groupsAt(ctx, o.head)
 	isTried, isApplied, refusals := map[exchange.TxID]bool{}, map[exchange.TxID]bool{}, map[exchange.TxID]error{}
 	for _, x := range failed {
 		group := groups.Of(x.Transaction)

@@ -17,25 +17,19 @@ import (
 	"aergo/repo/object"
 )
 
-// groupsAt returns the groups of a block. It finds them only once, since that reads all that waits.
-func (d *decisionBuilder) groupsAt(ctx context.Context, b branch.Block) (*explain.Groups, error) {
-	if g := d.groups[b.ID]; g != nil {
-		return g, nil
+// groupsAt returns the groups of a block. It keeps them, since the first question reads all that waits, and
+// since update must ask for their errors.
+func (d *decisionBuilder) groupsAt(ctx context.Context, b branch.Block) *explain.Groups {
+	if d.groups[b.ID] == nil {
+		d.groups[b.ID] = explain.GroupsAt(ctx, d.ledger, b)
 	}
-	g, err := explain.GroupsAt(ctx, d.ledger, b)
-	if err == nil {
-		d.groups[b.ID] = g
-	}
-	return g, err
+	return d.groups[b.ID]
 }
 
 // withGroups returns items and the waiting transactions that must be decided with them. A replay takes whole
 // groups. A drop takes dependents but no leader, so that a group can be rid of a change that blocks it.
 func (d *decisionBuilder) withGroups(ctx context.Context, kind object.OrderKind, items []object.Selection) ([]object.Selection, error) {
-	groups, err := d.groupsAt(ctx, d.head)
-	if err != nil {
-		return nil, err
-	}
+	groups := d.groupsAt(ctx, d.head)
 	var roots []exchange.TxID
 	isRoot := map[exchange.TxID]bool{}
 	for _, tx := range groups.Selected(items) {
@@ -46,7 +40,7 @@ func (d *decisionBuilder) withGroups(ctx context.Context, kind object.OrderKind,
 			roots, isRoot[tx] = append(roots, tx), true
 		}
 	}
-	dependents, err := groups.Dependents(ctx, roots...)
+	dependents, err := groups.Dependents(roots...)
 	if err != nil {
 		return nil, err
 	}
@@ -89,11 +83,7 @@ func (o orderStep) decideGroups(ctx context.Context, items []object.Selection) e
 		return nil
 	}
 
-	groups, err := o.groupsAt(ctx, head)
-	if err != nil {
-		return err
-	}
-	blocked := withBlockedMembers(groups, failed)
+	blocked := withBlockedMembers(o.groupsAt(ctx, head), failed)
 	if len(blocked) == len(failed) && !o.hasDisplaced {
 		return nil
 	}
@@ -106,10 +96,8 @@ func (o orderStep) decideGroups(ctx context.Context, items []object.Selection) e
 // withBlockedMembers returns failed, followed by the other members of their groups. A transaction that only
 // lacks a second leader blocks nothing, or neither leader could be the first to apply.
 func withBlockedMembers(groups *explain.Groups, failed []exchange.Exclusion) []exchange.Exclusion {
-	all, hasFailed, isDone := slices.Clone(failed), map[exchange.TxID]bool{}, map[exchange.TxID]bool{}
-	for _, x := range failed {
-		hasFailed[x.Transaction] = true
-	}
+	all, isDone := slices.Clone(failed), map[exchange.TxID]bool{}
+	hasFailed := lists.Set(failed, func(x exchange.Exclusion) exchange.TxID { return x.Transaction })
 	for _, x := range failed {
 		group := groups.Of(x.Transaction)
 		if x.Reason == object.ReasonDependent || isDone[group[0]] {

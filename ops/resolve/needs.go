@@ -8,6 +8,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/merge"
 	"aergo/ops/exchange"
+	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -30,7 +31,7 @@ const (
 func (d *decisionBuilder) findDependencies(
 	ctx context.Context, items []object.Selection, excluded []merge.Exclusion,
 ) ([]exchange.Need, error) {
-	l, named, names := d.ledger, runset.ByBatch(items), d.schemas(ctx)
+	l, named, names := d.ledger, runset.SetOf(items), d.schemas(ctx)
 	var out []exchange.Need
 	for i := range excluded[:min(len(excluded), maxNeeds)] {
 		x := &excluded[i]
@@ -48,7 +49,7 @@ func (d *decisionBuilder) findDependencies(
 		if err != nil {
 			return nil, err
 		}
-		if !found || runset.Has(named[on.Batch], on.Index) {
+		if !found || named.Has(on.Batch, on.Index) {
 			continue
 		}
 		batch, err := l.Batch(ctx, on.Batch)
@@ -176,8 +177,8 @@ func (s *writerSearch) searchBlock(ctx context.Context, at branch.Block) (out ex
 	return out, found, nil
 }
 
-// searchRuns searches the given ranges of a batch for a transaction whose access to the row s.key satisfies
-// s.matches, and returns its index. If there are several, it returns the first if s.wantsCreator is set, and
+// searchRuns searches the given ranges of a batch for a transaction that may have written the row or
+// field, and returns its index. If there are several, it returns the first if s.wantsCreator is set, and
 // otherwise the last.
 func (s *writerSearch) searchRuns(ctx context.Context, batch branch.Batch, runs []object.Run) (at uint64, found bool, err error) {
 	look := branch.WithNames(s.ledger.Runtime, func(n uint64, tx *object.Transaction, dict any) error {
@@ -185,7 +186,7 @@ func (s *writerSearch) searchRuns(ctx context.Context, batch branch.Batch, runs 
 			return nil
 		}
 		s.ledger.Runtime.Declare(tx, dict, nil, func(a execution.Access) {
-			if bytes.Equal(a.Key, s.key) && s.matches(&a) {
+			if bytes.Equal(a.Key, s.key) && a.Mode != execution.Read && (s.wantsCreator || explain.ChangesField(&a, s.field)) {
 				at, found = n, true
 			}
 		})
@@ -201,18 +202,4 @@ func (s *writerSearch) searchRuns(ctx context.Context, batch branch.Batch, runs 
 		}
 	}
 	return at, found, nil
-}
-
-// matches reports whether a transaction that declares the access a may have written the row or field whose
-// writer s is looking for.
-func (s *writerSearch) matches(a *execution.Access) bool {
-	switch {
-	case a.Mode == execution.Read:
-		return false
-	case s.field == "" || s.wantsCreator:
-		return true
-	case a.Part == execution.PartField:
-		return a.Field == s.field
-	}
-	return a.Part == execution.PartRow && a.Mode == execution.Write
 }

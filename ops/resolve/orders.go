@@ -119,9 +119,9 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 		return nil
 	}
 
-	ordered := runset.ByBatch(rest)
+	ordered := runset.SetOf(rest)
 	cells, err := o.describeDecided(ctx, head, func(tx exchange.TxID) bool {
-		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
+		return o.kind == object.OrderReplay && ordered.Has(tx.Batch, tx.Index)
 	}, o.out)
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
 	return plumbing.IgnoreLacking(err) // only the report needs the earlier values

@@ -2,10 +2,12 @@ package resolve
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/query"
@@ -26,29 +28,27 @@ type openPart struct {
 // splitParts splits the selected ranges of transactions (items) in two. parts holds the open cells of the
 // selected transactions that were partly applied, and rest holds the other selected transactions.
 func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selection) (parts []openPart, rest []object.Selection, err error) {
-	records, err := explain.OutlineAt(ctx, d.ledger, d.head)
-	if err != nil || len(records.Cells) == 0 {
-		return nil, items, err
-	}
 	excluded, err := explain.ExcludedAt(ctx, d.ledger, d.head)
 	if err != nil {
 		return nil, nil, err
 	}
+	var records *explain.Records // all conflicts, so they are read only on demand
 	var partial []object.Selection
-	for _, tx := range records.InCells() {
-		if !excluded[tx] {
-			partial = append(partial, selectOne(tx))
-		}
-	}
-
-	byBatch := runset.ByBatch(partial)
 	for _, s := range items {
-		for _, run := range runset.Clip(byBatch[s.Batch], object.Run{First: s.First, Count: s.Count}) {
-			tx := exchange.TxID{Batch: s.Batch, Index: run.First}
+		for i := range s.Count {
+			tx := exchange.TxID{Batch: s.Batch, Index: s.First + i}
+			if excluded[tx] {
+				continue
+			}
+			if records == nil {
+				if records, err = explain.OutlineAt(ctx, d.ledger, d.head); err != nil {
+					return nil, nil, err
+				}
+			}
 			cells := records.Against(tx)
 			for i, cell := range cells {
 				if i == 0 || cell.Row != cells[i-1].Row {
-					parts = append(parts, openPart{tx: tx})
+					parts, partial = append(parts, openPart{tx: tx}), append(partial, selectOne(tx))
 				}
 				parts[len(parts)-1].cells = append(parts[len(parts)-1].cells, cell)
 			}
@@ -103,11 +103,7 @@ func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 
 // reportOpen adds the transactions that still have cells in conflict to the exclusions in the report o.out.
 func (o orderStep) reportOpen(ctx context.Context, cells map[exchange.TxID][]*explain.OpenRecord) error {
-	open := make(map[exchange.TxID]bool, len(cells))
-	for tx := range cells {
-		open[tx] = true
-	}
-	list, err := explain.OldestFirst(ctx, o.ledger, o.head, open)
+	list, err := explain.OldestFirst(ctx, o.ledger, o.head, lists.SetOf(slices.Collect(maps.Keys(cells))))
 	for i := range list {
 		o.out.Excluded = append(o.out.Excluded, list[i].ByCell(explain.Disputes(cells[list[i].Transaction]))...)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -115,15 +114,21 @@ func (d *decisionBuilder) findStaleCells(ctx context.Context, w waitingTx, isGiv
 
 // buildsOnAbsent reports whether tx depends on a transaction that waits or is given up.
 func (d *decisionBuilder) buildsOnAbsent(ctx context.Context, tx exchange.TxID) (bool, error) {
-	statuses, err := conflicts.Statuses(ctx, d.ledger.State(d.head))
+	var absent []cellmerge.Tx
+	isOther := func(other cellmerge.Tx) bool { return other != cellmerge.Tx(tx) }
+	err := conflicts.EachStatus(ctx, d.ledger.State(d.head), func(other cellmerge.Tx, s conflicts.Status) {
+		if s.IsAbsent && isOther(other) {
+			absent = append(absent, other)
+		}
+	})
+	if err != nil || absent == nil {
+		return false, err
+	}
+	finder, err := hold.ReadAbsent(ctx, d.ledger, d.head, absent)
 	if err != nil {
 		return false, err
 	}
-	maps.DeleteFunc(statuses, func(other cellmerge.Tx, s conflicts.Status) bool { return !s.IsAbsent || other == cellmerge.Tx(tx) })
-	if len(statuses) == 0 {
-		return false, nil
-	}
-	found, err := hold.Dependents(ctx, d.ledger, d.head, slices.Collect(maps.Keys(statuses)), []cellmerge.Tx{cellmerge.Tx(tx)})
+	found, err := finder.Dependents([]cellmerge.Tx{cellmerge.Tx(tx)}, isOther)
 	return len(found) > 0, err
 }
 
@@ -143,10 +148,11 @@ func (s *rowResolver) signAgain(ctx context.Context, tx exchange.TxID) error {
 		return s.makeRoom(ctx, tx, nil)
 	}
 	before := s.head
-	from, err := s.load(ctx, tx)
+	batch, err := s.ledger.Batch(ctx, tx.Batch)
 	if err != nil {
 		return err
 	}
+	from := originalTx{batch, tx.Index}
 	p, err := s.authorRepair(ctx, from, nil, nil)
 	if err != nil {
 		return err
@@ -166,11 +172,7 @@ func (s *rowResolver) signAgain(ctx context.Context, tx exchange.TxID) error {
 func (d *decisionBuilder) signDependents(
 	ctx context.Context, before branch.Block, leader exchange.TxID, set []RowChange,
 ) (done []exchange.TxID, _ error) {
-	groups, err := d.groupsAt(ctx, before)
-	if err != nil {
-		return nil, err
-	}
-	dependents, err := groups.Dependents(ctx, leader)
+	dependents, err := d.groupsAt(ctx, before).Dependents(leader)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -215,12 +216,8 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	for i := 0; i < len(rows) && len(s.cells) == 0; i++ {
 		s.cells = slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != rows[i] })
 	}
-	if slices.ContainsFunc(s.cells, (*explain.OpenRecord).HasWaiting) {
-		groups, err := s.groupsAt(ctx, s.head)
-		if err != nil {
-			return err
-		}
-		s.cells = groups.Fold(s.cells)
+	if s.cells, err = s.groupsAt(ctx, s.head).Fold(s.cells); err != nil {
+		return err
 	}
 	if len(s.cells) == 0 {
 		return hint.With(fmt.Errorf("%s: %w: it has no unresolved conflict", rowName(s.Table, key), plumbing.ErrNothing),
@@ -469,14 +466,11 @@ func (s *rowResolver) makeBlocks(ctx context.Context) error {
 }
 
 // inExclusionOrder returns the transactions that txs maps to true, in the order in which they were excluded.
-func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []exchange.TxID, err error) {
+func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxID]bool) ([]exchange.TxID, error) {
 	open := maps.Clone(txs)
 	maps.DeleteFunc(open, func(_ exchange.TxID, is bool) bool { return !is })
 	list, err := explain.OldestFirst(ctx, s.ledger, s.head, open)
-	for i := range list {
-		out = append(out, list[i].Transaction)
-	}
-	return out, err
+	return lists.Map(list, func(x exchange.Exclusion) exchange.TxID { return x.Transaction }), err
 }
 
 // describeApplied returns a description of each waiting transaction that was applied.

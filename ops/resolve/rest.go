@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/merge/lineage"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -106,11 +107,7 @@ type splitter struct {
 // split makes the block that replaces the groups of some leaders. rows has the row for which each waits. It
 // returns the reasons for those that keep waiting.
 func (s *rowResolver) split(ctx context.Context, rows map[exchange.TxID]string) (unsplit map[exchange.TxID]error, _ error) {
-	isLeader := map[exchange.TxID]bool{}
-	for tx := range rows {
-		isLeader[tx] = true
-	}
-	leaders, err := s.inExclusionOrder(ctx, isLeader)
+	leaders, err := s.inExclusionOrder(ctx, lists.SetOf(slices.Collect(maps.Keys(rows))))
 	if err != nil {
 		return nil, err
 	}
@@ -187,10 +184,7 @@ func listAdding(groups []waitingGroup) (txs []cellmerge.Tx) {
 
 // readGroups returns the groups of some leaders. rows has the row for which each waits.
 func (p *splitter) readGroups(ctx context.Context, leaders []exchange.TxID, rows map[exchange.TxID]string) ([]waitingGroup, error) {
-	groups, err := p.groupsAt(ctx, p.head)
-	if err != nil {
-		return nil, err
-	}
+	groups := p.groupsAt(ctx, p.head)
 	all := make([]waitingGroup, len(leaders))
 	for i, leader := range leaders {
 		all[i].row = rows[leader]
@@ -436,10 +430,6 @@ func (p *splitter) withRuledValues(op *table.Op, described exchange.Operation) (
 // them.
 func (p *splitter) listLeftRows(ctx context.Context, leader waitingTx) error {
 	p.out.LeftCount += uint64(len(p.isLeft))
-	seen, err := p.ledger.Block(ctx, leader.batch.Mark.Block)
-	if err != nil {
-		return err
-	}
 	for _, key := range slices.Sorted(maps.Keys(p.isLeft)) {
 		if len(p.out.Left) == maxListedLeft {
 			break
@@ -452,7 +442,7 @@ func (p *splitter) listLeftRows(ctx context.Context, leader waitingTx) error {
 		if err != nil {
 			return err
 		}
-		row, _, err := p.ledger.State(seen).Get(ctx, []byte(key))
+		row, err := p.ledger.RowAt(ctx, leader.batch.Mark.Block, []byte(key))
 		if err != nil {
 			return err
 		}

@@ -42,11 +42,7 @@ type Adviser struct {
 
 // NewAdviser returns the Adviser for a revision. It takes no lock and needs no key.
 func NewAdviser(ctx context.Context, r *plumbing.Repository, rev string) (*Adviser, error) {
-	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
-	if err != nil {
-		return nil, err
-	}
-	l, err := r.Ledger(ctx)
+	l, head, err := r.LedgerAt(ctx, rev)
 	if err != nil {
 		return nil, err
 	}
@@ -119,11 +115,7 @@ func (a *Adviser) Advise(ctx context.Context, cell *exchange.OpenCell) error {
 
 // countDependents sets c.AllDependents.
 func (a *Adviser) countDependents(ctx context.Context, c *exchange.Claim) error {
-	groups, err := a.at.groupsAt(ctx, a.at.head)
-	if err != nil {
-		return err
-	}
-	all, err := groups.Dependents(ctx, c.By.Transaction)
+	all, err := a.at.groupsAt(ctx, a.at.head).Dependents(c.By.Transaction)
 	c.AllDependents = uint64(len(all))
 	return err
 }

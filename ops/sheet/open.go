@@ -50,7 +50,7 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 		}
 	}
 
-	cells, err := explain.Fold(ctx, d.ledger, d.head, records.Cells)
+	cells, err := explain.GroupsAt(ctx, d.ledger, d.head).Fold(records.Cells)
 	if err != nil {
 		return nil, err
 	}

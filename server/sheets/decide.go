@@ -111,7 +111,7 @@ func readOpenCells(v *gateway.Visit, at object.Hash, table, rowID string) ([]rep
 		return nil, err
 	}
 	cells := slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != string(row) })
-	if cells, err = explain.Fold(ctx, l, b, cells); err != nil {
+	if cells, err = explain.GroupsAt(ctx, l, b).Fold(cells); err != nil {
 		return nil, err
 	}
 	return explain.Describe(ctx, l, display.DescribeFormConflict, b, cells)

@@ -8,6 +8,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/object"
 )
 
 // allocatedBy returns the bytes that fn allocates. Its test must not run in parallel.
@@ -59,5 +60,24 @@ func TestARowIsExchangedAtItsOwnCostBesideWaitingTransactions(t *testing.T) {
 	}
 	if costs[1] > 2*costs[0] {
 		t.Errorf("beside %d a pull and a push allocate %d bytes, and beside %d only %d", many, costs[1], few, costs[0])
+	}
+}
+
+// Their rows are scanned and the rival's commit is read, but the graph of groups must not take them.
+func TestAConflictIsResolvedWithLittleWorkForOtherWaitingTransactions(t *testing.T) {
+	const few, many, maxBytesEach = 300, 3000, 16_000
+	var costs [2]uint64
+	for i, n := range [...]int{few, many} {
+		r := withConflicts(t, n, false, loggedEdit)
+		costs[i] = allocatedBy(t, func() error {
+			done, err := r.Decide(t.Context(), repo.ResolveRequest{Table: "t", Key: "7", Side: object.ModeTheirs})
+			if err == nil && (len(done.Done) != 1 || len(done.Suspended) != 1) {
+				t.Fatalf("it applies %d changes in place of %d", len(done.Done), len(done.Suspended))
+			}
+			return err
+		})
+	}
+	if each := (costs[1] - costs[0]) / (many - few); each > maxBytesEach {
+		t.Errorf("each other waiting transaction allocates %d bytes", each)
 	}
 }
