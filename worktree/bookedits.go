@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo"
@@ -35,11 +36,8 @@ func (e *edits) compareBooks(then importer.File) error {
 
 // newBook returns the edits of a workbook, before they are found.
 func (cp *comparer) newBook(main sheetTable, others []sheetTable) *book.Edits {
-	var sheets []book.Sheet
-	for _, s := range append([]sheetTable{main}, others...) {
-		sheets = append(sheets, book.Sheet{State: s.state, Edits: &s.edits.Edits})
-	}
-	return book.NewEdits(cp.contents, cp.tracking, sheets)
+	sheetOf := func(s sheetTable) book.Sheet { return book.Sheet{State: s.state, Edits: &s.edits.Edits} }
+	return book.NewEdits(cp.contents, cp.tracking, lists.Map(append([]sheetTable{main}, others...), sheetOf))
 }
 
 // openBook reads a workbook's other tables into e, for compareBooks. It does nothing unless the file is a

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format/docversion"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/importer/copies"
@@ -22,10 +23,7 @@ func (e *edits) askAboutColumns() {
 	if e.question != nil || e.isDated || isStamped || e.stated != (statedBase{}) {
 		return
 	}
-	var parts []string
-	for _, name := range slices.Sorted(maps.Values(e.dropped)) {
-		parts = append(parts, "the dropped column "+name)
-	}
+	parts := lists.Map(slices.Sorted(maps.Values(e.dropped)), func(name string) string { return "the dropped column " + name })
 	for _, name := range slices.Sorted(maps.Values(e.WasCalled)) {
 		parts = append(parts, "the former heading "+name)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format/form"
 	"aergo/format/keyless"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo"
@@ -91,12 +92,8 @@ func (sv *saver) storeSaved(ctx context.Context, name string, p *plan, looks tra
 		return false, err
 	}
 
-	var ops []table.Spec
-	for _, v := range versions {
-		if w.Saved.Includes(v) || p.NewlyTracked || v.IsEmpty() {
-			ops = append(ops, table.Spec{Code: table.Del, Table: v.Table, Key: v.Key})
-		}
-	}
+	isKept := func(v filetext.Version) bool { return !w.Saved.Includes(v) && !p.NewlyTracked && !v.IsEmpty() }
+	ops := lists.Map(slices.DeleteFunc(slices.Clone(versions), isKept), deletionOf)
 	next, clock := record.Saved{}, record.SavedOf(versions, "", "").Clock+1
 	if !sv.isRebuilt(ctx, name, p, len(versions) > 0) {
 		view, data, err := sv.currentVersion(ctx, name, p)
@@ -139,6 +136,10 @@ func (sv *saver) storeSaved(ctx context.Context, name string, p *plan, looks tra
 		w.Saved = next
 	}
 	return len(ops) > 0, err
+}
+
+func deletionOf(v filetext.Version) table.Spec {
+	return table.Spec{Code: table.Del, Table: v.Table, Key: v.Key}
 }
 
 // applyBesideRows stages operations that change no file's rows, so files that were current stay so. Each is a
@@ -273,11 +274,7 @@ func (sv *saver) renew(ctx context.Context, name, parent string) error {
 		return err
 	}
 	if isDropped {
-		var ops []table.Spec
-		for _, v := range versions {
-			ops = append(ops, table.Spec{Code: table.Del, Table: v.Table, Key: v.Key})
-		}
-		return sv.applyBesideRows(ctx, before, ops)
+		return sv.applyBesideRows(ctx, before, lists.Map(versions, deletionOf))
 	}
 
 	isOutdated, err := sv.isOutdated(ctx, name, versions[0], before)

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/linemerge"
+	"aergo/internal/lists"
 )
 
 // columns are the merged columns of a CSV file.
@@ -203,11 +204,8 @@ func ExchangesHeadings(name string, before, after []byte, opts Options) (bool, e
 	return followExchangedNames(pairByName(sheets[base].headings(), sheets[ours].headings()), sheets[base], sheets[ours]), nil
 }
 
-func (s *sheet) headings() (all []*node) {
-	for _, cell := range s.names {
-		all = append(all, &node{name: unquote(cell), text: cell})
-	}
-	return all
+func (s *sheet) headings() []*node {
+	return lists.Map(s.names, func(cell string) *node { return &node{name: unquote(cell), text: cell} })
 }
 
 // values counts the values of each column in the first rows.

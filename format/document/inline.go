@@ -3,6 +3,8 @@ package document
 import (
 	"slices"
 	"strings"
+
+	"aergo/internal/lists"
 )
 
 // Bracketed lists and mappings are similar in all three syntaxes. A new entry copies its layout from a model:
@@ -71,10 +73,7 @@ func (s *source) writeInline(v, like *node) string {
 		between = s.separator(own)
 	}
 
-	var parts []string
-	for _, e := range orderedEntries(v, like) {
-		parts = append(parts, s.writeInlineEntry(v.kind, e, modelFor(like, e)))
-	}
+	parts := lists.Map(orderedEntries(v, like), func(e *entry) string { return s.writeInlineEntry(v.kind, e, modelFor(like, e)) })
 	return open + strings.Join(parts, between) + end
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -104,10 +105,7 @@ func (s *source) writeBlockEntry(in kind, e, model *entry, indent string) string
 		step = max(step, 2)
 	}
 	indent += strings.Repeat(" ", max(step, 0))
-	var parts []string
-	for _, child := range orderedEntries(v, like) {
-		parts = append(parts, s.writeBlockEntry(v.kind, child, modelFor(like, child), indent))
-	}
+	parts := lists.Map(orderedEntries(v, like), func(e *entry) string { return s.writeBlockEntry(v.kind, e, modelFor(like, e), indent) })
 	if in == list {
 		return head + strings.Repeat(" ", step-1) + strings.Join(parts, "\n"+indent)
 	}
@@ -168,9 +166,6 @@ func (yamlSyntax) removeBlock(s *source, in *node, at int) []splice {
 }
 
 func (s *source) writeDocument(row, like *node) string {
-	var members []string
-	for _, e := range orderedEntries(row, like) {
-		members = append(members, s.writeBlockEntry(mapping, e, modelFor(like, e), ""))
-	}
+	members := lists.Map(orderedEntries(row, like), func(e *entry) string { return s.writeBlockEntry(mapping, e, modelFor(like, e), "") })
 	return cmp.Or(strings.Join(members, "\n"), "{}")
 }

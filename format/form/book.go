@@ -7,6 +7,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 )
@@ -14,11 +15,10 @@ import (
 // Book is one version of a workbook, read once for each of its tables. The main table comes first.
 type Book []File
 
-func (b Book) sources() (all []workbook.Source) {
-	for _, file := range b {
-		all = append(all, workbook.Source{Rows: file.Rows, Options: file.workbookOptions()})
-	}
-	return all
+func (b Book) sources() []workbook.Source {
+	return lists.Map(b, func(file File) workbook.Source {
+		return workbook.Source{Rows: file.Rows, Options: file.workbookOptions()}
+	})
 }
 
 // Strip returns the workbook without the values of its tables.

@@ -16,6 +16,7 @@ import (
 	"aergo/format/sqlite"
 	"aergo/format/workbook"
 	"aergo/format/xlsx"
+	"aergo/internal/lists"
 	"aergo/internal/textfile"
 )
 
@@ -29,11 +30,7 @@ var all = []format.Format{
 
 // Names returns the names of all formats.
 func Names() []string {
-	var names []string
-	for _, f := range all {
-		names = append(names, f.Name())
-	}
-	return names
+	return lists.Map(all, format.Format.Name)
 }
 
 // ByName returns the named format.

@@ -142,16 +142,11 @@ func (f Frame) WithoutTitle() Frame {
 
 // Changed returns the sorted names of the fields in which two versions of a [Frame], a file's content around
 // its rows, differ.
-func Changed(a, b Frame) (fields []string) {
+func Changed(a, b Frame) []string {
 	both := Frame{}
 	maps.Copy(both, a)
 	maps.Copy(both, b)
-	for _, name := range slices.Sorted(maps.Keys(both)) {
-		if !value.Same(a[name], b[name]) {
-			fields = append(fields, name)
-		}
-	}
-	return fields
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(name string) bool { return value.Same(a[name], b[name]) })
 }
 
 // Merge returns the value of a field with the changes of two sides, as a merge of rows would, and false if

@@ -13,6 +13,7 @@ import (
 	"aergo/format/formula"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 )
 
 // drawing is the data of the [workbook.Object] that represents a chart, a picture or a shape. The object's
@@ -68,10 +69,7 @@ func parseAddresses(list string) (areas []formula.Ref) {
 // fromAddresses converts a list of addresses to Excel's notation. It returns false if the conversion loses
 // information.
 func fromAddresses(addresses string) (string, bool) {
-	var refs []string
-	for _, r := range parseAddresses(addresses) {
-		refs = append(refs, formula.QuoteSheet(r.Sheet)+"!"+r.String())
-	}
+	refs := lists.Map(parseAddresses(addresses), func(r formula.Ref) string { return formula.QuoteSheet(r.Sheet) + "!" + r.String() })
 	return strings.Join(refs, ","), len(refs) > 0 && !strings.Contains(addresses, "local-table.")
 }
 

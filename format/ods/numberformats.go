@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 )
 
 // NumberFormats implements workbook.Book.
@@ -16,10 +17,7 @@ func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes [
 		return
 	}
 	styles := newStyleSet(b.Tree(stylesPart).Find("styles"), c.root.Find("automatic-styles"))
-	inherited := make([]string, len(columns))
-	for i, column := range columns {
-		inherited[i] = styleOf(c.sheets[sheet], nil, column)
-	}
+	inherited := lists.Map(columns, func(column int) string { return styleOf(c.sheets[sheet], nil, column) })
 
 	codes := make([]string, len(columns))
 	emit := func(row *xmledit.Node) {
@@ -52,9 +50,9 @@ type styleSet struct {
 	codes  map[string]string // cached codes, by the name of the cell style
 }
 
-func newStyleSet(lists ...*xmledit.Node) *styleSet {
+func newStyleSet(all ...*xmledit.Node) *styleSet {
 	s := &styleSet{byName: map[string]*xmledit.Node{}, codes: map[string]string{}}
-	for _, list := range lists {
+	for _, list := range all {
 		for _, e := range list.Elements() {
 			s.byName[e.Get("name")] = e
 		}

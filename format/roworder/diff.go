@@ -84,10 +84,7 @@ func Sort(v Version) Patch {
 	}
 	marks := v.marks()
 	if n := len(marks); n > fewRows {
-		reversed := make([]int, n)
-		for i, row := range v.Order {
-			reversed[i] = n - 1 - row
-		}
+		reversed := lists.Map(v.Order, func(row int) int { return n - 1 - row })
 		for i, rank := range [][]int{v.Order, reversed} {
 			p := Patch{Base: Ascending + Base(i), Moves: movesOf(marks, ascending.Longest(rank))}
 			if len(p.Encode()) < n*markBytes/2 {

@@ -6,6 +6,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/internal/lists"
 )
 
 // Calculation describes the formulas in one column of a table.
@@ -49,11 +50,7 @@ func (f Format) Calculations(file []byte, rows *format.Table, opt format.Options
 		}
 	}
 
-	var all []Calculation
-	for _, column := range slices.Sorted(maps.Keys(t.columns)) {
-		all = append(all, t.calculation(column))
-	}
-	return all, nil
+	return lists.Map(slices.Sorted(maps.Keys(t.columns)), t.calculation), nil
 }
 
 // Uncalculated returns the headings of the columns that Read has skipped, since their formulas have no

@@ -30,12 +30,7 @@ func (s *storedForm) partsSince(base *storedForm) (names []string, ok bool) {
 	if lineageOf(s.Manifest, s.data) != lineageOf(base.Manifest, base.data) {
 		return nil, false
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.Parts)) {
-		if s.Parts[name] != base.Parts[name] {
-			names = append(names, name)
-		}
-	}
-	return names, true
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Parts)), func(name string) bool { return s.Parts[name] == base.Parts[name] }), true
 }
 
 // graftParts gives the keeper the topics that the donor has changed, and reports whether it could. kept has

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/format/zipedit"
+	"aergo/internal/lists"
 )
 
 // gapIndex is the JSON content of the file [GapPart], which records where each table lay in the workbook
@@ -103,11 +104,8 @@ func (f Format) ReadManifest(form []byte) (Manifest, error) {
 	return index.Manifest, nil
 }
 
-func sheetNames(all []Sheet) (names []string) {
-	for _, s := range all {
-		names = append(names, s.Name)
-	}
-	return names
+func sheetNames(all []Sheet) []string {
+	return lists.Map(all, func(s Sheet) string { return s.Name })
 }
 
 // DescribeForm says in words how a stored form differs from the previous form.

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/internal/lists"
 )
 
 // Cell is a cell of a sheet. For a formula, it holds the stored result.
@@ -82,11 +83,8 @@ func (s Sheet) declaredHeader() (row int) {
 	return row
 }
 
-func trimmedTexts(cells []Cell) (texts []string) {
-	for _, c := range cells {
-		texts = append(texts, strings.TrimSpace(c.Text))
-	}
-	return texts
+func trimmedTexts(cells []Cell) []string {
+	return lists.Map(cells, func(c Cell) string { return strings.TrimSpace(c.Text) })
 }
 
 // TitleRows is the number of leading rows of a sheet that are searched for the header.

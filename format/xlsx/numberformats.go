@@ -6,16 +6,14 @@ import (
 
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
 // NumberFormats implements workbook.Book.
 func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes []string)) {
 	g, byStyle := b.readGrid(b.sheets[sheet]), b.formatCodes()
-	inherited := make([]int, len(columns)) // column styles, for omitted cells
-	for i, column := range columns {
-		inherited[i] = g.columnStyle(column)
-	}
+	inherited := lists.Map(columns, g.columnStyle) // column styles, for omitted cells
 
 	codes := make([]string, len(columns))
 	for _, number := range rows {

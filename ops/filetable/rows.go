@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -206,10 +207,7 @@ func (e *rowEditor) mergeFields(old, data []byte) ([]byte, error) {
 		}
 		fields[f.Name] = f.Enc
 	}
-	var list []value.Field
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		list = append(list, value.Field{Name: name, Enc: fields[name]})
-	}
+	list := lists.Map(slices.Sorted(maps.Keys(fields)), func(name string) value.Field { return value.Field{Name: name, Enc: fields[name]} })
 	return table.AppendRow(nil, list)
 }
 

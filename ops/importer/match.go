@@ -10,6 +10,7 @@ import (
 
 	"aergo/format"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/importer/change"
@@ -160,10 +161,7 @@ func (m *matcher) matchText(cells map[string][]byte) string {
 }
 
 func (m *matcher) describe(line *listLine) string {
-	var parts []string
-	for _, name := range m.Columns {
-		parts = append(parts, fmt.Sprintf("%s %.60q", name, change.PlainText(line.cells[name])))
-	}
+	parts := lists.Map(m.Columns, func(name string) string { return fmt.Sprintf("%s %.60q", name, change.PlainText(line.cells[name])) })
 	return strings.Join(parts, " and ")
 }
 

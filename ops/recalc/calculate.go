@@ -13,6 +13,7 @@ import (
 	"aergo/format/formula"
 	"aergo/format/formula/eval"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/table"
 	"aergo/table/derived"
 )
@@ -70,10 +71,7 @@ func (b *book) withoutWorkbook(why string) map[string]*Table {
 func (t *bookTable) savedTest(field string) func(derived.Row) bool {
 	f, ok := t.record.Formula(field)
 	if ok && len(f.Ranges) > 0 {
-		rows := make([]derived.Row, len(t.rows))
-		for i, row := range t.rows {
-			rows[i] = row.Row
-		}
+		rows := lists.Map(t.rows, func(row bookRow) derived.Row { return row.Row })
 		ok = t.record.FindStale(rows, field).Count == 0
 	}
 	return func(row derived.Row) bool { return ok && t.record.IsCurrent(row, field) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -16,10 +17,7 @@ import (
 
 // looksID returns the ID of a conflict between the formatting of an upload and that of its rivals.
 func looksID(rivals []filetext.Version) string {
-	var ids []string
-	for _, v := range rivals {
-		ids = append(ids, v.ID())
-	}
+	ids := lists.Map(rivals, filetext.Version.ID)
 	return conflictID(ids...)
 }
 
