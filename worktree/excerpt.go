@@ -45,6 +45,9 @@ func (cp *comparer) compareExcerpts(ctx context.Context, name string, rows chang
 		return nil, importer.ErrExcerpt
 	}
 
+	if err := cp.record.LoadRowKeys(w); err != nil {
+		return nil, err
+	}
 	cp.disk.WhenRead[filename.Path(name)] = now
 	x, err := cp.cutExcerpts(name, index, rows)
 	if err != nil {
@@ -55,9 +58,6 @@ func (cp *comparer) compareExcerpts(ctx context.Context, name string, rows chang
 		return e, nil
 	}
 	if e.Table, err = cp.api.Open(ctx, w.Table); err != nil {
-		return nil, err
-	}
-	if err := cp.record.LoadRowKeys(w); err != nil {
 		return nil, err
 	}
 	if err := e.ReadCopyExcerpt(&w.View, x); err != nil || !isSaved {
@@ -84,7 +84,7 @@ func (cp *comparer) cutExcerpts(name string, index *importer.Index, rows change.
 		if err != nil {
 			return nil, err
 		}
-		return index.CutBook(w.Reading.Format, copied, data, rows)
+		return index.CutBook(w.Reading, copied, data, rows)
 	}
 
 	all, err := cp.contents.LoadPieces(w.Copy)
@@ -131,8 +131,7 @@ func expand(f importer.File, data []byte, changes change.List) (whole []byte, ne
 // indexFirstCopy builds the index of aergo's stored copy of a large new working file, so that importing the
 // file's first edit costs no more than importing later edits.
 func (cp *comparer) indexFirstCopy(ctx context.Context, w *record.File) {
-	canIndex := w.Reading.IsText() || w.Rows == "" && w.Reading.CanIndex()
-	if canIndex && cp.contents.IsLarge(w.Reading.Format, int(w.Bytes)) && cp.contents.LoadIndex(w.Copy) == nil {
+	if w.Reading.CanIndex() && cp.contents.IsLarge(w.Reading.Format, int(w.Bytes)) && cp.contents.LoadIndex(w.Copy) == nil {
 		_ = cp.readCopy(ctx, w, &edits{}) // the next command that needs the copy reports an error
 	}
 }

@@ -25,12 +25,15 @@ type withoutKey struct {
 
 func newKeylessLedger(t *testing.T, d *dialect, pieceSize int, data []byte) (*ledger, withoutKey) {
 	l := newLedger(t, "t.csv", pieceSize, data, worktree.Request{Reading: d.reading, Key: []string{hiddenkey.Column}})
-	kind := withoutKey{dialect: d}
-	must.Do(t, l.api.Rows(t.Context(), "t", "", func(row repo.Row) error {
-		kind.mark = string(randomMark.Find(row.Tuple))
+	return l, withoutKey{d, l.markOfKeys()}
+}
+
+func (l *ledger) markOfKeys() (mark string) {
+	must.Do(l.t, l.api.Rows(l.t.Context(), "t", "", func(row repo.Row) error {
+		mark = string(randomMark.Find(row.Tuple))
 		return nil
 	}))
-	return l, kind
+	return mark
 }
 
 // keyOf returns the hidden key of the row that has the number n, or would have it.
@@ -130,8 +133,55 @@ func TestRowsThatMayPairOtherwiseAreMatchedAmongAllRows(t *testing.T) {
 		l.save(data)
 		l.replace(d.row(5000), row)
 		l.wantStatus(want)
-		if l.excerpts > 0 {
-			t.Errorf("%q was matched within an excerpt", row)
+	}
+	if l.excerpts < 2 {
+		t.Errorf("only %d comparisons have read excerpts", l.excerpts)
+	}
+}
+
+// The excerpt alone would take the names for labels, and the last column for a constant.
+func TestOmittedRowsCountForAColumn(t *testing.T) {
+	text := "name,a,b,c\n"
+	for n := range 2000 {
+		name, c := "n"+strings.Map(func(r rune) rune { return r - '0' + 'a' }, fmt.Sprint(n)), 0
+		if n >= 900 && n < 1400 {
+			name, c = "same", n
 		}
+		text += fmt.Sprintf("%s,%d,%d,%d\n", name, n, n, c)
+	}
+	l, _ := newKeylessLedger(t, &dialects[0], smallPieces, []byte(text))
+	for row, want := range map[string]string{"nbhaa,-1,-1,-1": "Added:1 Changed:0 Removed:1", "other,-1,1700,0": "Added:0 Changed:1 Removed:0"} {
+		l.save([]byte(strings.Replace(text, "nbhaa,1700,1700,0", row, 1)))
+		l.wantStatus(want)
+	}
+	if l.excerpts < 2 {
+		t.Errorf("only %d comparisons have read excerpts", l.excerpts)
+	}
+}
+
+// keylessWorkbook is a workbook whose column id is no key.
+type keylessWorkbook struct {
+	largeWorkbook
+	keys withoutKey
+}
+
+func (b keylessWorkbook) change(r *rand.Rand) table.Spec {
+	spec := b.largeWorkbook.change(r)
+	spec.Key[0] = b.keys.keyOf(10 * (1 + r.IntN(bookRows)))
+	return spec
+}
+
+func TestExcerptsOfWorkbooksWithoutAKeyGiveTheResultsOfWholeFiles(t *testing.T) {
+	excerpts, rounds := 0, tier.Rounds(t, 14)
+	random.Each(t, rounds, func(t *testing.T, seed uint64) {
+		r, b := rand.New(rand.NewPCG(seed, 0)), keylessWorkbook{largeWorkbook: largeWorkbook{t: t, isFilled: seed%4 == 3}}
+		data, p, req := b.file(r), &ledgerPair{t: t}, worktree.Request{Key: []string{hiddenkey.Column}}
+		p.excerpted, p.whole = newLedger(t, "t.xlsx", smallPieces, data, req), newLedger(t, "t.xlsx", noPieces, data, req)
+		b.keys.mark = p.whole.markOfKeys()
+		p.runRandomSteps(r, b)
+		excerpts += p.excerpted.excerpts
+	})
+	if excerpts == 0 {
+		t.Errorf("no comparison in %d rounds has read excerpts", rounds)
 	}
 }

@@ -60,6 +60,7 @@ func Identify(t *format.Table, known *Snapshot, by Matching) (*Snapshot, error) 
 			file.keys[i] = known.keys[was]
 		}
 	}
+	file.gaps = known.gaps
 	known.restoreKeys(file.keys)
 	hiddenkey.Fill(file.keys, known.keys, mark)
 	t.SetKeys(hiddenkey.Column, file.keys)

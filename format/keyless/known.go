@@ -21,6 +21,7 @@ type Snapshot struct {
 	columns []string
 	cells   [][]uint64 // hashes by column, then by row; 0 for an empty cell
 	order   Order      // see WithOrder
+	gaps    []gap      // see Omit
 }
 
 // SnapshotInOrder returns the rows of t in the given order, a list of row indexes. [Identify] must have
@@ -86,7 +87,7 @@ func (k *Snapshot) After(changes []format.Change) (*Snapshot, error) {
 		}
 	}
 
-	out := &Snapshot{columns: k.columns, cells: make([][]uint64, len(k.columns))}
+	out := &Snapshot{columns: k.columns, cells: make([][]uint64, len(k.columns)), gaps: k.gaps}
 	add := func(name string, was int) {
 		change := changed[name]
 		if change != nil && change.Removed {

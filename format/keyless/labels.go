@@ -72,7 +72,7 @@ func (m *matcher) pairLabelled(formerKey int) {
 	}
 	var texts []int
 	for c, r := range m.roles {
-		if r != plain && c != formerKey && m.old.isDistinct(c) && m.now.isDistinct(c) {
+		if r != plain && c != formerKey && m.isDistinct(&m.old, c) && m.isDistinct(&m.now, c) {
 			texts = append(texts, c)
 		}
 	}
@@ -110,8 +110,14 @@ func (m *matcher) pairUnique(hash func(s *side, row int) uint64, fits func(old, 
 }
 
 // isDistinct reports whether at most one in ten of the values of a column repeats another.
-func (s *side) isDistinct(column int) bool {
-	values := slices.DeleteFunc(slices.Sorted(slices.Values(s.cells[column])), func(h uint64) bool { return h == 0 })
-	filled := len(values)
-	return filled > 1 && 10*len(slices.Compact(values)) >= 9*filled
+func (m *matcher) isDistinct(s *side, column int) bool {
+	values := slices.DeleteFunc(slices.Concat(append(m.omitted[column], s.cells[column])...), func(h uint64) bool { return h == 0 })
+	seen := map[uint64]bool{}
+	for i, h := range values {
+		seen[h] = true
+		if 10*(i+1-len(seen)) > len(values) {
+			return false
+		}
+	}
+	return len(values) > 1
 }

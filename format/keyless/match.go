@@ -3,6 +3,8 @@ package keyless
 import (
 	"cmp"
 	"slices"
+
+	"aergo/internal/lists"
 )
 
 // side holds one of the two sets of rows that are matched: the rows whose keys are already known, or the rows
@@ -16,8 +18,9 @@ type side struct {
 // matcher pairs the rows of the old and the new version of a table.
 type matcher struct {
 	old, now        side
-	roles           []role // by column
-	distinctColumns []int  // columns that vary among the old rows; a constant one shows no similarity
+	roles           []role       // by column
+	omitted         [][][]uint64 // the cells that both sides omit, by column and gap
+	distinctColumns []int        // columns that vary among the old rows; a constant one shows no similarity
 }
 
 // matchRows returns, for each row of file, the index of the matching known row, or -1.
@@ -33,9 +36,12 @@ func matchRows(known, file *Snapshot, roles map[string]role, by Matching) []int 
 			if file.columns[c] == by.FormerKey {
 				formerKey = len(m.roles)
 			}
-			old := known.cells[at]
-			m.roles = append(m.roles, roles[file.columns[c]])
-			if len(old) < 3 || slices.ContainsFunc(old, func(h uint64) bool { return h != old[0] }) {
+			old, omitted := known.cells[at], lists.Map(known.gaps, func(g gap) []uint64 { return g.cells[at] })
+			m.roles, m.omitted = append(m.roles, roles[file.columns[c]]), append(m.omitted, omitted)
+			varies := func(cells []uint64) bool {
+				return slices.ContainsFunc(cells, func(h uint64) bool { return h != old[0] })
+			}
+			if len(old) < 3 || varies(old) || slices.ContainsFunc(omitted, varies) {
 				m.distinctColumns = append(m.distinctColumns, len(m.old.cells))
 			}
 			m.old.cells, m.now.cells = append(m.old.cells, old), append(m.now.cells, file.cells[c])

@@ -32,7 +32,7 @@ func (k *Snapshot) WithOrder(o Order) *Snapshot {
 	if k == nil {
 		return nil
 	}
-	return &Snapshot{k.keys, k.columns, k.cells, o}
+	return &Snapshot{k.keys, k.columns, k.cells, o, k.gaps}
 }
 
 // keys returns the keys of a file with the given number of rows, or nil if o does not fit such a file.

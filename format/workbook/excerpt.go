@@ -38,7 +38,8 @@ func JoinKey(texts []string) string { return strings.Join(texts, "\x00") }
 
 // Excerpt is a workbook from which some rows are omitted. The remaining rows keep their numbers.
 type Excerpt struct {
-	Data []byte
+	Data  []byte
+	Edges []int // for each run of omitted rows, the numbers of its first row and of the next that is kept
 	// Expand takes a version of Data in which cells have been changed, and returns the whole workbook with
 	// these changes.
 	Expand func(edited []byte) ([]byte, error)

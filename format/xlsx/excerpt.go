@@ -462,8 +462,14 @@ func (v *version) excerpt(sheet int, isKept []bool) (x workbook.Excerpt, err err
 		v.Put(textsPart, texts)
 	}
 
+	var edges []int
+	for i := 1; i < len(isKept); i++ {
+		if isKept[i] != isKept[i-1] {
+			edges = append(edges, v.table.rows[i].number)
+		}
+	}
 	data, err := v.Bytes()
-	return workbook.Excerpt{Data: data, Expand: func(edited []byte) ([]byte, error) {
+	return workbook.Excerpt{Data: data, Edges: edges, Expand: func(edited []byte) ([]byte, error) {
 		b, err := readDocument(edited)
 		if err != nil {
 			return nil, err

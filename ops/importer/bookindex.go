@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"slices"
 
 	"aergo/format/docversion"
 	"aergo/format/formats"
@@ -24,7 +25,9 @@ func excerpterOf(formatName string) (workbook.Format, workbook.Excerpter) {
 // (an excerpt). Rows are never added to or removed from such an excerpt, since that would renumber the other
 // rows.
 func (f File) newWorkbookIndex(scale pieces.Scale) *Index {
-	if isKeyless(f.Options) { // its rows are cut out by their keys
+	order := f.Rows.InputOrder() // rows without a key are found by their places, so no line may lie between them
+	hasPlaces := len(order) > scale.LeadRows && f.Rows.Line(order[len(order)-1])-f.Rows.Line(order[0]) < len(order)
+	if isKeyless(f.Options) && f.excerpt == nil && !(f.HidesKey() && hasPlaces) {
 		return nil
 	}
 	kind, _ := excerpterOf(f.Format)
@@ -36,8 +39,8 @@ func (f File) newWorkbookIndex(scale pieces.Scale) *Index {
 }
 
 // CutBook is like CutText for a workbook.
-func (x *Index) CutBook(formatName string, copied, file []byte, rows change.List) (*Excerpts, error) {
-	_, cutter := excerpterOf(formatName)
+func (x *Index) CutBook(r ReadSettings, copied, file []byte, rows change.List) (*Excerpts, error) {
+	_, cutter := excerpterOf(r.Format)
 	if cutter == nil {
 		return nil, ErrExcerpt
 	}
@@ -49,9 +52,19 @@ func (x *Index) CutBook(formatName string, copied, file []byte, rows change.List
 		texts := lists.Map(comps, key.Component.String)
 		req.Keys[workbook.JoinKey(texts)] = true
 	}
+	firstLine := req.From - x.LeadRows + 1
+	if r.Known != nil {
+		for i, name := range r.Known.Keys() {
+			if req.Keys[name] {
+				req.Rows = append(req.Rows, firstLine+i)
+			}
+		}
+		req.Rows, req.Keys = slices.Sorted(slices.Values(req.Rows)), nil
+	}
 
 	before, after, err := cutter.CutExcerpts(copied, file, req)
-	out.Copy, out.ofCopy = before.Data, excerpt{whole: copied, expand: withNewVersion(before.Expand)}
+	edges := lists.Map(before.Edges, func(line int) int { return line - firstLine })
+	out.Copy, out.ofCopy = before.Data, excerpt{whole: copied, edges: edges, expand: withNewVersion(before.Expand)}
 	out.File, out.ofFile = after.Data, excerpt{whole: file, expand: withNewVersion(after.Expand)}
 	return out, err
 }

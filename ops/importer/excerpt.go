@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"aergo/format/autoconvert"
-	"aergo/format/keyless"
 	"aergo/format/roworder"
 	"aergo/internal/parallel"
 	"aergo/ops/importer/change"
@@ -40,6 +39,7 @@ type excerpt struct {
 	isSorted bool   // the whole file is sorted by key
 	leadRows int    // minimum number of rows above the first gap
 	gaps     []gap  // ascending; only for a text file
+	edges    []int  // of the gaps of a workbook without a key, as for keyless.Snapshot.Omit
 	whole    []byte // nil until File.Whole has assembled it
 	// expand takes an edited excerpt of a workbook, and returns the whole workbook with these edits. It is
 	// nil for a text file.
@@ -50,9 +50,8 @@ type excerpt struct {
 type gap struct {
 	at            int // the offset in the excerpt
 	text          []byte
-	marks         []Mark            // the index marks within text
-	before, after []byte            // the keys of the rows before and after the gap
-	known         *keyless.Snapshot // its rows, if the file has no key
+	marks         []Mark // the index marks within text
+	before, after []byte // the keys of the rows before and after the gap
 }
 
 // Excerpts holds two excerpts that omit the same rows: an excerpt of the user's edited file, and an excerpt
@@ -122,7 +121,7 @@ func (e *Edits) CheckExcerpts(x *Excerpts) (err error) {
 		return err
 	}
 	isSamePlace := func(a, b gap) bool { return a.at == b.at }
-	if !slices.EqualFunc(e.File.excerpt.gaps, x.ofFile.gaps, isSamePlace) || e.mayMatchOtherwise() ||
+	if !slices.EqualFunc(e.File.excerpt.gaps, x.ofFile.gaps, isSamePlace) ||
 		len(e.Fresh)+len(e.Calculations) > 0 || e.CheckNeedsConfirmation(false) != nil {
 		return ErrExcerpt
 	}

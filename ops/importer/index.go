@@ -65,7 +65,10 @@ func (f File) NewIndex(scale pieces.Scale) *Index {
 	}
 
 	witnesses := f.Rows.Witnesses()
-	rows, shift := 0, 0
+	rows, shift, length := 0, 0, x.Size/2
+	if f.HidesKey() { // the rows of an excerpt must be matched too
+		length = x.Size / 16
+	}
 	for row, at := range f.rowStarts {
 		isBehindGap := len(gaps) > 0 && gaps[0].at == at
 		if isBehindGap {
@@ -77,7 +80,7 @@ func (f File) NewIndex(scale pieces.Scale) *Index {
 		}
 		// The first section gets twice as many rows as LeadRows, so that enough remain if the user deletes
 		// some.
-		isDue := (rows >= 2*x.LeadRows || shift > 0) && at+shift-x.Marks[len(x.Marks)-1].At >= x.Size/2
+		isDue := (rows >= 2*x.LeadRows || shift > 0) && at+shift-x.Marks[len(x.Marks)-1].At >= length
 		if isBehindGap || isDue {
 			x.Marks = append(x.Marks, Mark{At: at + shift, Key: f.rowAt(row, true).tuple})
 		}
