@@ -138,7 +138,7 @@ func (t *Tree) FormChanges(ctx context.Context, name string) ([]repo.FieldDiffer
 	if t.record.Files[name] == nil {
 		return nil, fmt.Errorf("%s: %w", name, ErrUntracked)
 	}
-	e, err := t.comparer.edits(ctx, name)
+	e, err := t.comparer.editsNear(ctx, name, nil)
 	if err != nil || e.book == nil {
 		return nil, err
 	}

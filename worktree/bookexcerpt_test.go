@@ -216,3 +216,21 @@ func TestANewWorkbookMayBeRefusedBeforeItIsRead(t *testing.T) {
 		t.Errorf("staging ends with %v", err)
 	}
 }
+
+func TestTheFormOfAnEditedWorkbookIsComparedInExcerpts(t *testing.T) {
+	b := largeWorkbook{t: t}
+	l := newLedger(t, "t.xlsx", smallPieces, b.file(rand.New(rand.NewPCG(1, 0))), worktree.Request{})
+	f, err := excelize.OpenReader(bytes.NewReader(l.read()))
+	must.Do(t, err)
+	must.Do(t, f.SetCellValue("Sheet1", "C205", 7.75))
+	l.save(b.bytesOf(f))
+	must.Do(t, l.tree(func(w *worktree.Tree) error {
+		_, err := w.Status(l.context()) // as aergo diff does
+		must.Do(t, err)
+		changes, err := w.FormChanges(l.context(), l.name)
+		if len(changes) > 0 || !w.HasExcerpts(l.name) {
+			t.Errorf("the form has the changes %v, or the whole workbook was read", changes)
+		}
+		return err
+	}))
+}

@@ -31,7 +31,11 @@ type FormulaFinder interface {
 // Calculations returns the columns of a workbook's table that have formulas, from left to right. A formula
 // that reads no cells, such as =3+4, counts as a constant. The arguments are as for Edit.
 func (f Format) Calculations(file []byte, rows *format.Table, opt format.Options) ([]Calculation, error) {
-	b, e, err := f.openTable(file, rows, opt)
+	b, err := f.OpenBytes(file)
+	if err != nil {
+		return nil, err
+	}
+	e, err := locateTable(b.Sheets(), rows, opt)
 	if err != nil {
 		return nil, err
 	}

@@ -66,6 +66,16 @@ func (e *Edits) span() (left, right int) {
 // Find locates a table in the sheets and returns empty edits for it. rows is the result of calling Read with
 // the same sheets and options.
 func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
+	e, err := locateTable(all, rows, opt)
+	if err != nil {
+		return nil, err
+	}
+	dialect := rows.Dialect()
+	return e, e.findTextDates(all[e.Sheet], dialect.Layouts())
+}
+
+// locateTable is Find without TextDates, which take a pass over the sheet.
+func locateTable(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
 	chosen, err := Choose(all, opt)
 	if err != nil {
 		return nil, err
@@ -87,8 +97,7 @@ func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
 	for i := range rows.Len() {
 		e.Last = max(e.Last, rows.Line(i))
 	}
-	dialect := rows.Dialect()
-	return e, e.findTextDates(all[chosen], dialect.Layouts())
+	return e, nil
 }
 
 func noHeaderError(s Sheet) error {

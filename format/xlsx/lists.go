@@ -1,6 +1,7 @@
 package xlsx
 
 import (
+	"bytes"
 	"cmp"
 	"strings"
 
@@ -11,6 +12,9 @@ import (
 func (b *document) Lists() ([][]workbook.List, error) {
 	all := make([][]workbook.List, len(b.sheets))
 	for i, s := range b.sheets {
+		if !bytes.Contains(b.Part(s.file), []byte("dataValidation")) { // this test is much cheaper than parsing
+			continue
+		}
 		for e := range b.readGrid(s).root.All("dataValidation") {
 			if e.Get("type") != "list" {
 				continue
