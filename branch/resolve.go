@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/store"
 	"aergo/table/execution"
@@ -224,10 +225,7 @@ func (l *Ledger) contestedRows(ctx context.Context, target Block, bases []Block,
 		return nil, err
 	}
 
-	var keys [][]byte
-	for _, k := range slices.Sorted(maps.Keys(written)) {
-		keys = append(keys, []byte(k))
-	}
+	keys := lists.Map(slices.Sorted(maps.Keys(written)), func(k string) []byte { return []byte(k) })
 	ours, err := l.State(target).GetAll(ctx, keys, l.Workers.Workers())
 	if err != nil {
 		return nil, err

@@ -245,7 +245,7 @@ type rowTree = btree.Map[string, Row]
 // treeOf returns the B-tree of c for reading. It is not a method, because a method's signature would expose
 // rowTree too.
 func treeOf(c *Rows) *rowTree {
-	if c.tree == nil {
+	if c == nil || c.tree == nil {
 		return new(rowTree)
 	}
 	return c.tree.(*rowTree)
@@ -272,9 +272,6 @@ func (c *Rows) Copy() *Rows { return &Rows{treeOf(c).Copy()} }
 
 // Below returns the changed rows whose keys begin with prefix, sorted by key. c may be nil.
 func (c *Rows) Below(prefix []byte) []Entry {
-	if c == nil {
-		return nil
-	}
 	return slices.Collect(c.Each(prefix)(execution.Seek{Key: prefix}))
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/lists"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -30,11 +31,7 @@ func NewSet(members []Delegate) *Set {
 
 // keys returns the delegates' keys, ascending.
 func (s *Set) keys() []key.Public {
-	keys := make([]key.Public, len(s.members))
-	for i, m := range s.members {
-		keys[i] = m.Key
-	}
-	return keys
+	return lists.Map(s.members, func(m Delegate) key.Public { return m.Key })
 }
 
 // Len returns the number of delegates.

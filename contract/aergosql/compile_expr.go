@@ -3,6 +3,7 @@ package aergosql
 import (
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 )
 
 // compileExpr compiles an expression, and returns the operand that has its value. A literal or a variable
@@ -45,11 +46,7 @@ func (c *compiler) compileSpeculative(x syntax.Expr, guard operand) operand {
 // compileList compiles expressions whose values are needed together, stores their operands as one entry of
 // c.lists, and returns the index of that entry.
 func (c *compiler) compileList(list []syntax.Expr) int32 {
-	operands := make([]operand, len(list))
-	for i, x := range list {
-		operands[i] = c.compileExpr(x)
-	}
-	return add(&c.lists, operands)
+	return add(&c.lists, lists.Map(list, c.compileExpr))
 }
 
 // compileOperation compiles an expression so that its result goes into register a, which is not allocated

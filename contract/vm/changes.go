@@ -7,6 +7,7 @@ import (
 
 	"github.com/tidwall/btree"
 
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 	"aergo/table/execution"
 	"aergo/table/rowcodec"
@@ -129,11 +130,7 @@ func (c *changeSet) rowsAt(first int) []*stagedRow {
 		then[u.row] = &r
 	}
 
-	rows := make([]*stagedRow, len(c.order))
-	for i, r := range c.order {
-		rows[i] = cmp.Or(then[r], r)
-	}
-	return rows
+	return lists.Map(c.order, func(r *stagedRow) *stagedRow { return cmp.Or(then[r], r) })
 }
 
 // addEffects adds to out the net change of each row in rows: a deletion, a new row, or changed fields.

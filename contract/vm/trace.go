@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 )
 
@@ -118,9 +119,5 @@ func (t *tracer) traceReturn(s *callStack, answer lang.Value, steps int, err err
 
 // formatCall formats a function call or an event with its arguments, in the syntax of a program.
 func formatCall(name string, args []lang.Value) string {
-	texts := make([]string, len(args))
-	for i, v := range args {
-		texts[i] = v.String()
-	}
-	return name + "(" + strings.Join(texts, ", ") + ")"
+	return name + "(" + strings.Join(lists.Map(args, lang.Value.String), ", ") + ")"
 }

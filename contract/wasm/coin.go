@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/table/decimal"
 )
 
@@ -32,11 +33,7 @@ func (k coin) amount() (lang.Value, error) {
 
 // formatCoins returns coins as people write them: 5gold,20silver.
 func formatCoins(coins []coin) string {
-	words := make([]string, len(coins))
-	for i, k := range coins {
-		words[i] = k.Amount + k.Denom
-	}
-	return strings.Join(words, ",")
+	return strings.Join(lists.Map(coins, func(k coin) string { return k.Amount + k.Denom }), ",")
 }
 
 // collectCoins parses funds and transfers the coins from sender, who must have approved the transfer, to the

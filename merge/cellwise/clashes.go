@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
+	"aergo/internal/lists"
 	"aergo/internal/parallel"
 	"aergo/repo/object"
 	"aergo/table"
@@ -61,10 +62,7 @@ func (p *planner) findClashes() {
 		isSettled := p.Settle != nil && p.rules.RivalRows && !p.mayHaveRivals(row.key)
 		return isSettled || row.ours == nil || row.ours.fields == nil || !p.isEdit(row.ours.Tx, row)
 	})
-	rows := make([]*touchedRow, len(puts))
-	for i, in := range puts {
-		rows[i] = in.rows[0]
-	}
+	rows := lists.Map(puts, func(in *incomingTx) *touchedRow { return in.rows[0] })
 	base, theirs := p.rowsAt(p.view(p.common[0].ID).state.WithoutFilling(), rows), [][]byte(nil)
 	if p.hasSourceMerged() { // without merges, the source's rows follow from its transactions
 		theirs = p.rowsAt(p.theirs.state.WithoutFilling(), rows)

@@ -11,6 +11,7 @@ import (
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -194,11 +195,7 @@ func (p *planner) batchesOf(blocks []ancestry.Block) []branch.Batch {
 
 // rowsAt reads the given ascending rows of a state in one pass.
 func (p *planner) rowsAt(tree state.Tree, rows []*touchedRow) [][]byte {
-	keys := make([][]byte, len(rows))
-	for i, row := range rows {
-		keys[i] = []byte(row.key)
-	}
-	return p.valuesAt(tree, keys)
+	return p.valuesAt(tree, lists.Map(rows, func(row *touchedRow) []byte { return []byte(row.key) }))
 }
 
 func (h *history) valuesAt(tree state.Tree, keys [][]byte) [][]byte {

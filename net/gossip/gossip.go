@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/net/peer"
 )
 
@@ -300,10 +301,7 @@ type State struct {
 
 // Members returns the states of all other members, sorted by ID.
 func (n *Net) Members() []State {
-	var out []State
-	for _, m := range n.memberList() {
-		out = append(out, m.state(time.Now()))
-	}
+	out := lists.Map(n.memberList(), func(m *member) State { return m.state(time.Now()) })
 	slices.SortFunc(out, func(a, b State) int { return cmp.Compare(a.ID, b.ID) })
 	return out
 }

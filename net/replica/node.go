@@ -19,6 +19,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/consensus/term"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/internal/wake"
 	"aergo/net/peer"
@@ -460,11 +461,7 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 }
 
 func recordsOf(entries []journalEntry) []consensus.Record {
-	records := make([]consensus.Record, len(entries))
-	for i, e := range entries {
-		records[i] = e.Record
-	}
-	return records
+	return lists.Map(entries, func(e journalEntry) consensus.Record { return e.Record })
 }
 
 // relayAccepted sends the submissions accepted by this node to its peers as they arrive.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/consensus"
+	"aergo/internal/lists"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -65,11 +66,7 @@ func (n *Node) chooseSigner() consensus.Signer {
 }
 
 func seatsOf(v consensus.View) []key.Public {
-	keys := make([]key.Public, len(v.Seats))
-	for i, s := range v.Seats {
-		keys[i] = s.Key
-	}
-	return keys
+	return lists.Map(v.Seats, func(s consensus.Seat) key.Public { return s.Key })
 }
 
 func publicOf(s consensus.Signer) key.Public {

@@ -19,7 +19,7 @@ import (
 // provided that no transaction waits and no schema is in conflict. The merge has then opened every cell
 // itself, so there is nothing to compare, and one streaming pass over the records is enough for the report.
 type firstConflicts struct {
-	listed  map[object.Hash][]object.Run // the transactions whose values the cells list, by batch
+	listed  runset.Set // the transactions whose values the cells list; report sorts the runs
 	count   uint64
 	leading []*OpenRecord // the first cells in the order of rows and fields, without their values
 }
@@ -40,7 +40,7 @@ func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger) (
 		}
 	}
 
-	c, hasSchema := &firstConflicts{listed: map[object.Hash][]object.Run{}}, false
+	c, hasSchema := &firstConflicts{listed: runset.Set{}}, false
 	err := g.Opened.EachCell(ctx, l.State(g.After), func(row, field string, cell cellmerge.Cell) {
 		hasSchema = hasSchema || row == "" || rowkey.Kind(row[0]) != rowkey.KindRow
 		c.add(row, field, cell.Listed())
@@ -83,10 +83,7 @@ func (c *firstConflicts) report(
 		c.listed[batch] = runset.Union(runs)
 		u.Fresh += runset.Count(c.listed[batch])
 	}
-	markDecided(m, func(tx exchange.TxID) bool {
-		_, isListed := runset.VerdictOf(c.listed[tx.Batch], tx.Index)
-		return isListed
-	})
+	markDecided(m, func(tx exchange.TxID) bool { return c.listed.Has(tx.Batch, tx.Index) })
 	if c.count > 0 {
 		m.CellCount = c.count
 		m.Cells, err = g.describeWithRows(ctx, l, c.leading)

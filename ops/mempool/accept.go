@@ -11,6 +11,7 @@ import (
 	"aergo/branch/dirtyrows"
 	"aergo/branch/inbox"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -268,11 +269,7 @@ func haveSameRules(ctx context.Context, older, newer *branch.Ledger) bool {
 }
 
 func batchesOf(all []*branch.AcceptedBatch) []branch.Batch {
-	out := make([]branch.Batch, len(all))
-	for i, a := range all {
-		out[i] = a.Batch
-	}
-	return out
+	return lists.Map(all, func(a *branch.AcceptedBatch) branch.Batch { return a.Batch })
 }
 
 // checkAuthor checks that the author of a batch may write on a branch; otherwise the error wraps

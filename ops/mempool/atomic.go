@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -207,10 +208,7 @@ func (b WholeBatch) checkStale(ctx context.Context, l *branch.Ledger, a *branch.
 	if _, _, err := meant.Run(a.Batch, a.Chunks, []object.Run{{Count: a.Batch.Count}}, a.Batch.TimeMillis); err != nil {
 		return err
 	}
-	var keys [][]byte
-	for _, e := range meant.Changes().Below(nil) {
-		keys = append(keys, e.Key)
-	}
+	keys := lists.Map(meant.Changes().Edits(), func(e state.Edit) []byte { return e.Key })
 	return checkSameRows(ctx, l.State(seen), l.State(before), keys)
 }
 

@@ -66,9 +66,5 @@ func (t tip) checkConstraints(ctx context.Context, r *plumbing.Repository, rows 
 
 // applyRows returns tree with some changed rows, and puts its new nodes into w.
 func applyRows(ctx context.Context, w store.Writer, tree state.Tree, rows *dirtyrows.Rows) (state.Tree, error) {
-	var edits []state.Edit
-	for _, e := range rows.Below(nil) {
-		edits = append(edits, state.Edit{Key: e.Key, Value: e.Data, Delete: !e.Exists})
-	}
-	return state.New(w, tree.Root()).Update(ctx, w, edits, 1)
+	return state.New(w, tree.Root()).Update(ctx, w, rows.Edits(), 1)
 }

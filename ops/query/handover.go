@@ -9,6 +9,7 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/rule"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -32,10 +33,7 @@ func explainMissingRow(ctx context.Context, s Snapshot, tableID string, row []by
 		return err
 	}
 	if ledger == "" {
-		var parts []string
-		for _, to := range rules.Handovers {
-			parts = append(parts, fmt.Sprintf("%s has those with %s", to.Ledger, to.Describe(schema)))
-		}
+		parts := lists.Map(rules.Handovers, func(to rule.Handover) string { return to.Ledger + " has those with " + to.Describe(schema) })
 		return hint.With(missing, "the table was split, so other ledgers may have more rows: "+strings.Join(parts, "; "))
 	}
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/lists"
 	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
@@ -293,11 +294,9 @@ func (p *pack) newTable() *packfile.Table {
 // extentsOf returns the position and size in the pack file of each frame (a group of objects that are
 // compressed together) that slots describes. The result is in the form in which the pack's index stores them.
 func extentsOf(slots []*slot) []packfile.Extent {
-	extents := make([]packfile.Extent, len(slots))
-	for i, s := range slots {
-		extents[i] = packfile.Extent{Offset: uint32(s.offset), Bytes: uint32(s.bytes)}
-	}
-	return extents
+	return lists.Map(slots, func(s *slot) packfile.Extent {
+		return packfile.Extent{Offset: uint32(s.offset), Bytes: uint32(s.bytes)}
+	})
 }
 
 // table returns the objects that the pack has now, or nil if its index file is bad. The caller holds the lock

@@ -224,10 +224,7 @@ func (b *batch) insert(ctx context.Context) error {
 	}
 	names = append([]string{""}, names...)
 	name := s.storedName(names[len(names)-2], names[len(names)-1])
-	var columns []string
-	for _, c := range b.query.columns {
-		columns = append(columns, c.Name)
-	}
+	columns := lists.Map(b.query.columns, func(c pgquery.Column) string { return c.Name })
 
 	b.count += uint64(len(rows))
 	b.insertedBytes += size

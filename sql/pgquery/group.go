@@ -163,10 +163,9 @@ func (c *compiler) groupingCall(e *pgparse.Expr, sc *scope) *expr {
 		panic(errorf(pgparse.CodeGrouping, "grouping operations are not allowed in %s", sc.clause))
 	}
 	g := sc.output.grouping
-	keys := make([]int, len(e.Args))
-	for i, arg := range e.Args {
-		keys[i] = slices.IndexFunc(g.keys, func(k groupKey) bool { return c.isSame(k.source, arg, sc) })
-	}
+	keys := lists.Map(e.Args, func(arg *pgparse.Expr) int {
+		return slices.IndexFunc(g.keys, func(k groupKey) bool { return c.isSame(k.source, arg, sc) })
+	})
 	if len(g.sets) == 0 || slices.Contains(keys, -1) || len(keys) > 31 {
 		panic(errorf(pgparse.CodeGrouping, "arguments to GROUPING must be at most 31 grouping expressions of the associated query level"))
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/rowcodec"
@@ -32,11 +33,7 @@ func StoredRow(schema *table.Schema, tuple, stored []byte) Row {
 // 1.50 as 1.5.
 func (row Row) ID() string {
 	comps, _ := key.Decode(row.Tuple) // Tuple is a valid row key
-	parts := make([]string, len(comps))
-	for i, c := range comps {
-		parts[i] = trimZeros(c.String())
-	}
-	return strings.Join(parts, "\x00")
+	return strings.Join(lists.Map(comps, func(c key.Component) string { return trimZeros(c.String()) }), "\x00")
 }
 
 func trimZeros(number string) string {

@@ -10,6 +10,7 @@ import (
 
 	"aergo/format/pointer"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 )
 
 // Reasons why a revision of a file has no content.
@@ -58,10 +59,7 @@ func (s *source) content(b blob) ([]byte, error) {
 		return readStored(p, errAnnex, s.annexed()[p.Name])
 	}
 
-	var paths []string
-	for _, folder := range s.lfsFolders() {
-		paths = append(paths, filepath.Join(folder, "objects", p.Name[:2], p.Name[2:4], p.Name))
-	}
+	paths := lists.Map(s.lfsFolders(), func(in string) string { return filepath.Join(in, "objects", p.Name[:2], p.Name[2:4], p.Name) })
 	return readStored(p, errLFS, paths...)
 }
 

@@ -14,7 +14,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/state"
 	"aergo/sql/sqledit"
 )
 
@@ -105,11 +104,7 @@ func baseOf(ctx context.Context, r *plumbing.Repository, base mempool.BaseState)
 	if err != nil {
 		return on, err
 	}
-	var edits []state.Edit
-	for _, e := range base.Changes.Below(nil) {
-		edits = append(edits, state.Edit{Key: e.Key, Value: e.Data, Delete: !e.Exists})
-	}
-	return on.WithEdits(ctx, edits)
+	return on.WithEdits(ctx, base.Changes.Edits())
 }
 
 // errRejected means that a submission was refused without any effect, so it can be retried.
