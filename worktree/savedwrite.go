@@ -30,6 +30,7 @@ type savedWrite struct {
 	wasCurrent bool         // before this write, the copy followed from the same versions
 	columns    change.Names // and had these columns
 	isRestyled bool         // the layout of a text file has changed since the copy got it
+	isErasing  bool         // dropErasedCopies may change a workbook that finish then restores
 }
 
 const overridesAliases = "the merge may have written out old values of aliases; compare the file with both sides"
@@ -52,6 +53,7 @@ func (wr *writer) beginSavedWrite(ctx context.Context, name, tableName string, l
 		return s, err
 	}
 	now := record.SavedOf(versions, "", "")
+	s.isErasing = w.MayHoldErased
 	s.isRestyled = formats.HasStyle(filename.Format(name)) && w.Layout.Shared != layouts.Of(tableName, wr.tracking.FirstName(name, w)).Digest()
 	s.wasCurrent, s.columns = w.Saved.Digest == now.Digest && w.Saved.Copy == w.Copy && !s.isRestyled, w.Columns
 	s.file.IsUnmerged, w.KeepsMembers = s.wasCurrent && !w.Saved.IsMerged && !wr.cause.HeadMoved, s.file.HasContent()
@@ -60,7 +62,9 @@ func (wr *writer) beginSavedWrite(ctx context.Context, name, tableName string, l
 	case s.file.HasContent():
 		w.Saved.IsDue = false
 	default:
-		now.IsDue = len(versions) > 0 && w.Saved.Clock > 0 && now.Clock >= w.Saved.Clock // an erasure has emptied them
+		if len(versions) > 0 && now.Clock >= w.Saved.Clock { // an erasure has emptied them, and the file keeps its bytes
+			now.From = w.Saved.From
+		}
 		w.Saved, w.Layout.Copy = now, ""
 	}
 	return s, nil
@@ -69,7 +73,7 @@ func (wr *writer) beginSavedWrite(ctx context.Context, name, tableName string, l
 // keepsSpelling reports whether the file's text is an author's, and not one that the shared style gives.
 func (s *savedWrite) keepsSpelling() bool {
 	w := s.record.Files[s.file.Name]
-	return s.file.HasContent() || w != nil && w.Saved.IsDue
+	return s.file.HasContent() || w != nil && (w.Saved.IsDue || w.Saved.From != "")
 }
 
 // create writes a missing file from its versions, and reports whether it has.
@@ -133,7 +137,7 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 		return err
 	}
 	out.Left = nil
-	out.Rearranged = out.Rearranged || out.Rows == 0 // with changed rows, only a workbook's stamp may differ
+	out.Rearranged = out.Rearranged || out.Rows == 0 && !s.isErasing // with changed rows, only a workbook's stamp may differ
 	return nil
 }
 

@@ -62,23 +62,6 @@ type SyncListener interface {
 // if no branch is checked out. Other failures are returned as problems, and do not stop the remaining files
 // and steps.
 func (s *SyncRound) Run(ctx context.Context) (problems []error, err error) {
-	if problems, err = s.runSteps(ctx); err != nil || len(problems) > 0 {
-		return problems, err
-	}
-	isDue := false // an erasure has taken a saved version, so only this clone has the file's bytes
-	_ = s.withTree(func(t *Tree) error {
-		for _, w := range t.record.Files {
-			isDue = isDue || w.Saved.IsDue
-		}
-		return nil
-	})
-	if isDue {
-		return s.runSteps(ctx)
-	}
-	return nil, nil
-}
-
-func (s *SyncRound) runSteps(ctx context.Context) (problems []error, err error) {
 	st, err := s.API.Status(ctx)
 	if err == nil && st.Branch == "" {
 		err = repo.ErrDetached

@@ -115,8 +115,7 @@ type Saved struct {
 	Clock  uint64 `json:"clock,omitempty"` // the highest of these versions
 	// Replaced names the list of what patches have replaced in a large text file; see replaced.go.
 	Replaced string `json:"replaced,omitempty"`
-	// IsDue is set if no version has the copy's bytes, as after a crash or an erasure. The file then counts
-	// as changed.
+	// IsDue is set if no version has the copy's bytes, as after a crash. The file then counts as changed.
 	IsDue bool `json:"due,omitempty"`
 	// IsMerged is set if the copy was merged from the bytes of several commits; see draft/merged.go.
 	IsMerged bool `json:"merged,omitempty"`
