@@ -9,7 +9,6 @@ import (
 
 	"aergo/format/docversion"
 	"aergo/format/form"
-	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/worktree/draft"
 	"aergo/worktree/filename"
@@ -102,23 +101,29 @@ func (wr *writer) writeDraft(out *WriteResult, d *draft.Draft, before *workbook.
 	return nil
 }
 
-// dropErasedCopies removes the remains of erased values from a workbook: in strings that no cell shows, and
-// in previews. It does nothing while the file has edits, that is, while it differs from aergo's stored copy.
-func (wr *writer) dropErasedCopies(name string) error {
+// dropErasedCopies removes the remains of erased values from a workbook and from its stored copy: in strings
+// that no cell shows, in previews, and in the results of formulas outside its tables. A clone does not know
+// the values, so all these go. It waits while the file cannot be read.
+func (wr *writer) dropErasedCopies(ctx context.Context, name string) error {
 	w := wr.record.Files[name]
 	if w == nil || !w.MayHoldErased {
 		return nil
 	}
-	if _, isEdited, err := wr.record.ReadIfTouched(name, w); err != nil || isEdited {
+	e, err := wr.comparer.editsWithCopy(ctx, name)
+	if err != nil {
 		return err
 	}
-	kind, _ := formats.Workbook(filename.Format(name)) // noticeErasures has checked that it is a workbook
-	data, err := wr.contents.Load(w.Copy)
-	if err == nil {
-		data, err = kind.DropCopies(data)
+	others, err := wr.comparer.openOtherTables(ctx, name)
+	if err != nil {
+		return err
 	}
+	if e.readErr != nil || slices.ContainsFunc(others, func(o sheetTable) bool { return o.edits.readErr != nil }) {
+		return nil
+	}
+
+	copied, file, err := wr.comparer.newBook(sheetTable{name, w, e}, others).DropCopies()
 	if err == nil {
-		err = wr.record.WriteWithCopy(name, w, data, data)
+		err = wr.record.WriteWithCopy(name, w, copied, file)
 	}
 	w.MayHoldErased = err != nil
 	return err

@@ -89,6 +89,7 @@ func (in *writeInput) patchEdited(d writeDecision) (writeDecision, error) {
 	if err != nil {
 		return d, err
 	}
+	file.TableSheets = in.base.TableSheets
 	d.wrote, d.isRowPatch = file.Within(d.wrote), bytes.Equal(file.Data, e.Copy.Data)
 	if d.file, d.notes, err = filetext.EditRows(file, d.wrote, in.order); err != nil {
 		return d, err

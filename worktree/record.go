@@ -38,13 +38,14 @@ func (t *Tree) PurgeErased(tags []string) error {
 }
 
 // noticeErasures makes the next update compare every row of the working files, if tags, the tags that record
-// erasures, have changed. An erasure changes old blocks too, so comparing two blocks would not reveal the
-// erased values.
-func (t *Tree) noticeErasures(tags []string) error {
-	if !t.HasFiles() || slices.Equal(t.record.Erased, tags) {
+// erasures, have changed, or if isNew is set. An erasure changes old blocks too, so comparing two blocks
+// would not reveal the erased values.
+func (t *Tree) noticeErasures(tags []string, isNew bool) error {
+	if !t.HasFiles() || slices.Equal(t.record.Erased, tags) && !isNew {
 		return nil
 	}
 	return t.update(context.Background(), func() error {
+		t.record.Erased = []string{""} // no tag has this name, so PurgeErased is due
 		for name, f := range t.record.AllFiles() {
 			f.Shows, f.MayHoldErased = journal.Position{}, filename.IsWorkbook(name) && !filename.IsOtherTable(name)
 		}

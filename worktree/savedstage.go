@@ -185,7 +185,7 @@ func (sv *saver) currentVersion(ctx context.Context, name string, p *plan) (view
 		}
 	}
 	isCurrent := (p.Made || p.edits != nil && main.Shows != journal.Position{}) && len(view.Tables) == 1
-	if isCurrent && !(filename.IsWorkbook(name) && main.Marked != "") {
+	if isCurrent && !main.MayHoldErased && !(filename.IsWorkbook(name) && main.Marked != "") {
 		return view, data, nil
 	}
 
@@ -194,7 +194,7 @@ func (sv *saver) currentVersion(ctx context.Context, name string, p *plan) (view
 		return view, nil, err
 	}
 	original := data
-	if p.isPatched {
+	if p.isPatched || main.MayHoldErased {
 		original = nil
 	}
 	patched, err := d.WithoutRemains(original)

@@ -33,6 +33,7 @@ type Cause struct {
 	// keepsCalls is set if the files are not for a spreadsheet. A CSV file then gets no guards, and its
 	// result says whether it has needed any.
 	keepsCalls bool
+	erases     bool // the user has erased values, which leaves no tag if only unpushed commits had them
 }
 
 // An Effect is how far operations have changed what is checked out.
@@ -92,6 +93,7 @@ func (t *Tree) ReadCause(ctx context.Context, current ref.Name, own []oplog.Entr
 	for i := range own {
 		verb := own[i].Verb
 		cause.Discards = cause.Discards || verb == "restore" || verb == "reset" || verb == "undo"
+		cause.erases = cause.erases || verb == "erase"
 		cause.OnlyRecords = cause.OnlyRecords && slices.Contains([]string{record.AddOperation, "import", "commit"}, verb)
 	}
 	return cause, nil
@@ -116,7 +118,7 @@ func (t *Tree) Update(ctx context.Context, cause Cause) ([]WriteResult, error) {
 			return nil, err
 		}
 	}
-	if err := t.noticeErasures(erased); err != nil {
+	if err := t.noticeErasures(erased, cause.erases); err != nil {
 		return nil, err
 	}
 	written, err := t.writeAndMark(ctx, cause)

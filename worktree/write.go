@@ -165,7 +165,7 @@ func (wr *writer) patchTables(ctx context.Context, name, tableName string, layou
 		all[0].Left = wr.applySharedForm(ctx, &all[0])
 	}
 	if all[0].Left == nil {
-		all[0].Left = wr.dropErasedCopies(name)
+		all[0].Left = wr.dropErasedCopies(ctx, name)
 	}
 	for _, other := range wr.record.WithOtherTables(name) {
 		i := slices.IndexFunc(all, func(w WriteResult) bool { return w.Path == other })
@@ -329,6 +329,9 @@ func (wr *writer) readForWrite(
 	in := &writeInput{state: *w, edits: e, order: wr.tracking.RowOrder(ctx, name, w), discards: wr.cause.Discards}
 	if in.base, err = filetext.WithTableColumns(w.Columns, e.Table, e.Copy, filetext.OwnColumns{KeepsMembers: w.KeepsMembers}); err != nil {
 		return nil, err
+	}
+	for _, part := range wr.record.WithOtherTables(filename.Path(name)) {
+		in.base.TableSheets = append(in.base.TableSheets, wr.record.Files[part].Reading.Sheet)
 	}
 	if in.changes, err = e.Table.Beyond(ctx, e.Copy, since, in.base); err != nil {
 		return nil, err

@@ -30,6 +30,12 @@ func (b Book) Strip() (workbook.Form, error) {
 	return f.Form(b[0].Data, b.sources()...)
 }
 
+// DropCopies returns the workbook without the copies of its tables' values, such as formulas' results.
+func (b Book) DropCopies() ([]byte, error) {
+	f, _ := formats.Workbook(b[0].Format) // it has been read as one
+	return f.DropCopies(b[0].Data, b.sources()...)
+}
+
 // Update applies the changes in u to the workbook: changes to its outline (which sheets, rows and columns it
 // has) and to individual [Details]. Everything else stays unchanged.
 func (b Book) Update(u workbook.Update) (workbook.UpdateResult, error) {
@@ -105,7 +111,7 @@ func (file File) sheetLayout(schema *table.Schema) (Layout, error) {
 // Edit is like [formats.Edit]. A workbook gets its new rows at their places in order, which may be nil.
 func (file File) Edit(changes []format.Change, order workbook.Order) (data []byte, notes []string, err error) {
 	if kind, err := formats.Workbook(file.Format); err == nil && len(changes) > 0 {
-		kind.Order = order
+		kind.Order, kind.TableSheets = order, file.TableSheets
 		return kind.Edit(file.Data, file.Rows, changes, file.Options)
 	}
 	return formats.Edit(file.Format, file.Data, file.Rows, changes, file.Options)

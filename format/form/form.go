@@ -62,7 +62,8 @@ type File struct {
 	Options format.Options
 	// OmitsTitle keeps the lines above a CSV header out of the form, since they are stored separately (see
 	// package frame).
-	OmitsTitle bool
+	OmitsTitle  bool
+	TableSheets []string // as in workbook.Format
 }
 
 // Has reports whether files of a format have a form.

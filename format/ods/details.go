@@ -26,7 +26,7 @@ func (b *document) SetDetails(tables []workbook.Placement, changes workbook.Chan
 		}
 	}
 	d.touchDependents(d.touched)
-	d.dropResults(d.touched)
+	d.dropResults(d.touched.Has, d.HasCell)
 	return skipped
 }
 

@@ -54,7 +54,7 @@ func TestOtherSheetsMergeByAddress(t *testing.T) {
 	if err != nil || len(done.Notes) > 0 {
 		t.Fatalf("notes %q: %v", done.Notes, err)
 	}
-	expect(t, done.Data, 1, "ann|x|710\ndan||715\nbob|y|722\nall||=SUM([.C1:.C3])~1432")
+	expect(t, done.Data, 1, "ann|x|710\ndan||715\nbob|y|722\nall||=SUM([.C1:.C3])~")
 	expectXML(t, done.Data, `table:name="sold"`, `"$sold.$C$4"`, `"bold"`, `"5cm"`, "covered-table-cell")
 	if left := snapshotOf(t, done.Data, theirs).ChangesSince(theirs); len(left) != 1 {
 		t.Errorf("the spreadsheets differ in %q, want one cell", left)

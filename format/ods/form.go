@@ -52,18 +52,24 @@ func (t *placedTable) dropValues() {
 }
 
 // DropCopies implements workbook.Book.
-func (b *document) DropCopies() {
+func (b *document) DropCopies(keepsResult workbook.CellTest) {
 	c, err := b.readContents()
 	b.Fail(err)
 	if err == nil {
+		c.dropResults(func(sheet string, column, row int) bool { return !keepsResult(sheet, column, row) }, keepsResult)
 		c.dropCopies()
 	}
 }
 
 // dropCopies removes the copies of cell values in filters, charts and previews.
 func (c *contents) dropCopies() {
-	b := c.book
 	c.root.Find("database-ranges").Remove(func(e *xmledit.Node, _ bool) bool { return e.Name == "filter" || e.Name == "sort" })
+	c.dropPreviews()
+}
+
+// dropPreviews removes the cached values of charts, and the pictures of the charts and of the workbook.
+func (c *contents) dropPreviews() {
+	b := c.book
 	for _, chart := range b.charts() {
 		if series := chart.Find("series"); !strings.HasPrefix(series.Get("values-cell-range-address"), "local-table.") {
 			chart.Remove(func(e *xmledit.Node, _ bool) bool { return e.Name == "table" })

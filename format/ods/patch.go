@@ -281,11 +281,11 @@ func (p *patch) invalidateResults() {
 		}
 	}
 	p.Overruled = kept.Notes()
-	p.dropResults(p.Touched)
+	p.dropResults(p.Touched.Has, p.MayBeRead)
 }
 
 // touchDependents extends the set touched with the formula cells that depend on a cell in the set, directly
-// or indirectly.
+// or indirectly. Charts lose their cached values.
 func (c *contents) touchDependents(touched formula.CellSet) {
 	var all []*formula.Dependent
 	for _, f := range formulasIn(c.sheets) {
@@ -294,13 +294,20 @@ func (c *contents) touchDependents(touched formula.CellSet) {
 		all = append(all, d)
 	}
 	touched.AddDependents(all)
+	c.dropPreviews()
 }
 
-// dropResults removes the stored results of the formulas whose cells are in the set touched.
-func (c *contents) dropResults(touched formula.CellSet) {
+// dropResults removes the stored results of the formulas that are stale. Only a cell that is read into a
+// table keeps its result as an assumed one. Elsewhere that would be a hidden copy of a replaced value.
+func (c *contents) dropResults(isStale, isRead workbook.CellTest) {
 	eachCalculated(c.sheets, func(sheet string, column, row int, cell *xmledit.Node) {
-		if touched.Has(sheet, column, row) && hasResult(cell) {
+		if hasResult(cell) && isStale(sheet, column, row) {
 			invalidateResult(cell, cellValue(cell))
+		}
+		if !hasResult(cell) && !isRead(sheet, column, row) && cellValue(cell).Text != "" {
+			blank := workbook.Empty()
+			blank.NoResult = !isRead(sheet, 0, 0) // a total without a result would fail an import of its sheet
+			invalidateResult(cell, blank)
 		}
 	})
 }

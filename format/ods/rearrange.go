@@ -35,7 +35,7 @@ func (b *document) Rearrange(r *workbook.Rearrangement) error {
 		}
 	}
 	c.touchDependents(deleted)
-	c.dropResults(deleted)
+	c.dropResults(deleted.Has, func(string, int, int) bool { return true }) // SetDetails follows, and knows the tables
 
 	for _, chart := range b.charts() {
 		rewriteReferences(chart, r, "")

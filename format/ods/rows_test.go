@@ -164,7 +164,7 @@ func TestRangesFollowAddedAndDeletedRows(t *testing.T) {
 			3|7|=[.B4]*2>14
 			4|8|=[.B5]*2~16
 			5|9|=[.B6]*2~
-			Total|=SUM([.B3:.B6])~4724`)
+			Total|=SUM([.B3:.B6])~`)
 		expect(t, data, 1, "=[$sales.B7]~4724|=1+1>2")
 		expectXML(t, data, `"$sales.$B$3:.$B$6"`, `"sales.B3:sales.B6"`, `"sales.A2:sales.C7"`, `rows-repeated="1048569"`)
 		if notes != "" {

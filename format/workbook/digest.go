@@ -142,6 +142,12 @@ func (d *Digester) IsHeading(sheet string, column, row int) bool {
 	return t != nil && row == t.Header && t.Within(column)
 }
 
+// HasCell is like [Patch.HasCell], for all tables. If the caller has named none, any cell may be in one.
+func (d *Digester) HasCell(sheet string, column, row int) bool {
+	t := d.TableOn(sheet)
+	return len(d.tables) == 0 || t != nil && t.HasCell(sheet, column, row)
+}
+
 // AddPivot registers the cells of a pivot table, with their sheet.
 func (d *Digester) AddPivot(area formula.Ref) { d.pivots = append(d.pivots, area) }
 

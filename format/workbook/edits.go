@@ -38,9 +38,10 @@ type Edits struct {
 	// Overruled is set by Apply, and describes the formulas whose results hide the table's values.
 	Overruled []string
 
-	isLossless bool // write refuses these
-	newColumns map[int]bool
-	after      []int // see formula.Move.After
+	isLossless  bool // write refuses these
+	newColumns  map[int]bool
+	after       []int    // see formula.Move.After
+	tableSheets []string // as in Format
 }
 
 // newEdits returns empty edits for a table at p that has no rows.

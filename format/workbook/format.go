@@ -74,8 +74,9 @@ type Book interface {
 	// Graft replaces the XML of a topic by that of another workbook of the same kind. The sheets are empty
 	// for a topic of the whole workbook. The caller must check the result.
 	Graft(from Book, fromSheet, toSheet, topic string) (ok bool)
-	// DropCopies removes the copies of values that no cell shows: unused strings and previews.
-	DropCopies()
+	// DropCopies removes the copies of values that no cell shows: unused strings and previews. It also
+	// removes the results of the formulas for which keepsResult is false.
+	DropCopies(keepsResult CellTest)
 	// SetDetails applies the changes, and returns the addresses of the changes that it could not apply.
 	SetDetails(tables []Placement, changes Changes) (skipped []Address)
 	// Rearrange adds, removes, renames and moves sheets, rows and columns. All references follow them.
@@ -89,6 +90,8 @@ type Book interface {
 type Format struct {
 	Kind
 	Order Order // places the new rows of Edit and Fill; if nil, they go below the others
+	// TableSheets names the sheets that hold tables, for Edit. If it is nil, any sheet may hold one.
+	TableSheets []string
 }
 
 // Read implements format.Format.
@@ -158,7 +161,7 @@ func (f Format) OpenBytes(file []byte) (Book, error) {
 func (f Format) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err == nil {
-		e.DropsStaleLinks = true
+		e.DropsStaleLinks, e.tableSheets = true, f.TableSheets
 		err = e.addRowChanges(b, rows, changes, f.Order)
 	}
 	if err != nil {

@@ -53,6 +53,22 @@ func (p *Patch) KeepArray(area formula.Ref) {
 // Within reports whether a column is one of the table's.
 func (p *Patch) Within(column int) bool { return column >= p.Left && column <= p.Right }
 
+// A CellTest reports something about the cell at a place. Row 0 stands for any cell of the sheet.
+type CellTest = func(sheet string, column, row int) bool
+
+// HasCell reports whether a cell is in the table's header or rows, once the rows have moved.
+func (p *Patch) HasCell(sheet string, column, row int) bool {
+	isHeading := row == p.Header || row == p.Header-1 && p.isUpper != nil
+	isRow := row > p.Header && row <= p.Last-len(p.Move.Gone)+p.Move.Added
+	return sheet == p.SheetName && (row == 0 || p.Within(column) && (isHeading || isRow))
+}
+
+// MayBeRead reports whether a cell is in the table, or on a sheet that may hold another.
+func (p *Patch) MayBeRead(sheet string, column, row int) bool {
+	isUnknown := p.tableSheets == nil || len(p.tableSheets) > 1 && slices.Contains(p.tableSheets, "") // the default sheet has no name
+	return p.HasCell(sheet, column, row) || sheet != p.SheetName && (isUnknown || slices.Contains(p.tableSheets, sheet))
+}
+
 // CheckLength returns an error if the rows that p adds would push the last used row off the sheet.
 func (p *Patch) CheckLength(lastUsed int) error {
 	if p.Move.Row(max(lastUsed, p.Last)+1) > MaxRows+1 {

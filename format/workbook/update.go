@@ -10,6 +10,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/internal/lists"
 )
 
 // Update holds the changes to a workbook outside its tables.
@@ -19,13 +20,17 @@ type Update struct {
 }
 
 // DropCopies returns a workbook without the leftover copies of values that no cell shows, since these may
-// include values that have been erased from the table.
-func (f Format) DropCopies(file []byte) ([]byte, error) {
-	b, err := f.OpenBytes(file)
+// include values that have been erased from the table. If its tables are given, the formulas outside them
+// lose their results too.
+func (f Format) DropCopies(file []byte, tables ...Source) ([]byte, error) {
+	b, placed, err := f.openTables(file, tables)
 	if err != nil {
 		return nil, err
 	}
-	b.DropCopies()
+	all := lists.Map(placed, func(p Placement) Patch { return NewPatch(p.Edits, p.Gap.Sheet) })
+	b.DropCopies(func(sheet string, column, row int) bool {
+		return len(all) == 0 || slices.ContainsFunc(all, func(p Patch) bool { return p.HasCell(sheet, column, row) })
+	})
 	return b.Bytes()
 }
 

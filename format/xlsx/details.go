@@ -172,8 +172,8 @@ func (b *document) SetDetails(tables []workbook.Placement, changes workbook.Chan
 	if len(d.touched) > 0 {
 		d.fitColumnNames()
 		d.touchDependents(d.touched)
-		d.dropResults(d.touched)
 	}
+	d.dropResults(d.touched.Has, d.HasCell)
 	d.store()
 	b.fitActiveSheet()
 	return skipped

@@ -131,8 +131,9 @@ func (s *gridSet) dropUnusedTexts() {
 }
 
 // DropCopies implements workbook.Book.
-func (b *document) DropCopies() {
+func (b *document) DropCopies(keepsResult workbook.CellTest) {
 	s := b.readGrids()
+	s.dropResults(func(sheet string, column, row int) bool { return !keepsResult(sheet, column, row) }, keepsResult)
 	s.dropCopies()
 	s.dropUnusedTexts()
 	s.store()
@@ -142,12 +143,14 @@ func (b *document) DropCopies() {
 func (s *gridSet) dropCopies() {
 	b := s.book
 	for _, name := range b.Names("xl/charts/chart") {
-		b.Tree(name).Remove(func(e *xmledit.Node, _ bool) bool {
-			return slices.Contains([]string{"numCache", "strCache", "multiLvlStrCache", "dlblRangeCache"}, e.Name)
-		})
+		b.Tree(name).Remove(isChartCache)
 	}
 	for _, name := range b.Names("docProps/thumbnail") {
 		b.removePart(name)
 	}
 	b.removePart(chainPart)
+}
+
+func isChartCache(e *xmledit.Node, _ bool) bool {
+	return slices.Contains([]string{"numCache", "strCache", "multiLvlStrCache", "dlblRangeCache"}, e.Name)
 }

@@ -26,7 +26,7 @@ func (b *document) Rearrange(r *workbook.Rearrangement) error {
 		}
 	}
 	s.touchDependents(deleted)
-	s.dropResults(deleted)
+	s.dropResults(deleted.Has, func(string, int, int) bool { return true }) // SetDetails follows, and knows the tables
 
 	s.rewriteFormulas(r)
 	for _, g := range s.grids {

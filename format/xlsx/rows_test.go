@@ -231,12 +231,12 @@ func TestOwnTableGrows(t *testing.T) {
 	editAndExport(t, salesTable(), 0, "id,n,twice\n1,5,10\n2,6,12\n3,7,14\n4,8,\n5,9,18\n", func(t *testing.T, file []byte, notes string) {
 		expect(t, file, 0, `Sales
 			id|n|twice||Most
-			1|5@2|=Sales[[#This Row],[n]]*2>10@2||=MAX(B3:B7)~7
+			1|5@2|=Sales[[#This Row],[n]]*2>10@2||=MAX(B3:B7)~
 			2|6@2|=Sales[[#This Row],[n]]*2>12@2
 			3|7@3|=Sales[[#This Row],[n]]*2>14@2
 			4|8@2|=Sales[[#This Row],[n]]*2~@2
 			5|9@2|=Sales[[#This Row],[n]]*2~18@2
-			Sum|=SUBTOTAL(109,Sales[n])~18
+			Sum|=SUBTOTAL(109,Sales[n])~
 
 			checked by Ada`)
 		expect(t, file, 1, `=SUM(sales!$B$3:$B$7)~18|=SUM(amounts)~18|=sales!B8~18|=1+1>2`)
@@ -254,8 +254,8 @@ func TestOwnTableShrinks(t *testing.T) {
 	editAndExport(t, salesTable(), 0, "id,n,twice\n2,6,12\n", func(t *testing.T, file []byte, _ string) {
 		expect(t, file, 0, `Sales
 			id|n|twice||Most
-			2|6@2|=Sales[[#This Row],[n]]*2~12@2||=MAX(B3:B3)~7
-			Sum|=SUBTOTAL(109,Sales[n])~18
+			2|6@2|=Sales[[#This Row],[n]]*2~12@2||=MAX(B3:B3)~
+			Sum|=SUBTOTAL(109,Sales[n])~
 
 			checked by Ada`)
 		expectIn(t, file, "xl/tables/table1.xml", `ref="A2:C4"`, `<autoFilter ref="A2:C3"`)
@@ -270,9 +270,9 @@ func TestTableWithoutRows(t *testing.T) {
 	file, _ = edited(t, file, csvTable(t, "id,n\n8,1\n9,2\n", nil), byID())
 	expect(t, file, 0, `Sales
 		id|n|twice||Most
-		8|1@2|=Sales[[#This Row],[n]]*2~@2||=MAX(B3:B4)~7
+		8|1@2|=Sales[[#This Row],[n]]*2~@2||=MAX(B3:B4)~
 		9|2@2|=Sales[[#This Row],[n]]*2~@2
-		Sum|=SUBTOTAL(109,Sales[n])~18
+		Sum|=SUBTOTAL(109,Sales[n])~
 
 		checked by Ada`)
 	expectIn(t, file, bookPart, `sales!$B$3:$B$4`)
@@ -337,7 +337,7 @@ func TestRunningTotalFormulasFollowAddedAndDeletedRows(t *testing.T) {
 			4|4|=C3+B4~10|=SUM(B$2:B4)~10|=B4/B$7~0.4
 			5|5|=C4+B5~|=SUM(B$2:B5)~|=B5/B$7~
 			6|6|=C5+B6~|=SUM(B$2:B6)~|=B6/B$7~
-			All|=SUM(B2:B6)~10
+			All|=SUM(B2:B6)~
 			in euros`)
 	})
 }

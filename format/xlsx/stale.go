@@ -16,11 +16,11 @@ import (
 func (p *patch) invalidateResults() {
 	p.touchDependents(p.Touched)
 	p.assumeResults()
-	p.dropResults(p.Touched)
+	p.dropResults(p.Touched.Has, p.MayBeRead)
 }
 
 // touchDependents extends the set touched with the formula cells that read a cell in the set, directly or
-// indirectly.
+// indirectly. Charts lose their cached values, except those from other workbooks.
 func (s *gridSet) touchDependents(touched formula.CellSet) {
 	all := s.dependents()
 	if len(all) > 0 {
@@ -28,15 +28,29 @@ func (s *gridSet) touchDependents(touched formula.CellSet) {
 	}
 	s.book.removePart(chainPart)
 	touched.AddDependents(all)
+	for _, name := range s.book.Names("xl/charts/chart") {
+		for series := range s.book.Tree(name).All() {
+			if f := series.Child("f"); f != nil && !strings.Contains(f.Text(), "[") {
+				series.Remove(isChartCache)
+			}
+		}
+	}
 }
 
-// dropResults removes the stored results of the formulas whose cells are in the set touched.
-func (s *gridSet) dropResults(touched formula.CellSet) {
+// dropResults removes the stored results of the formulas that are stale. Only a cell that is read into a
+// table keeps its result as an assumed one. Elsewhere that would be a hidden copy of a replaced value.
+func (s *gridSet) dropResults(isStale, isRead workbook.CellTest) {
 	for _, g := range s.grids {
 		for r, c := range g.calculatedCells() {
-			if v := s.book.content(c); touched.Has(g.name, c.column, r.number) && !v.isAssumed && len(c.body) > 0 {
+			v := s.book.content(c)
+			isCopy := v.raw != "" && !isRead(g.name, c.column, r.number)
+			if v.isAssumed && isCopy || !v.isAssumed && len(c.body) > 0 && isStale(g.name, c.column, r.number) {
+				if isCopy {
+					v = content{exists: isRead(g.name, 0, 0)} // a total without a result would fail an import of its sheet
+				}
 				c.invalidateResult(v)
 				g.changed = true
+				s.book.forceRecalculation()
 			}
 		}
 	}

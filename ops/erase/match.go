@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"aergo/format/xmledit"
 	"aergo/ops/blobstore"
 	"aergo/ops/fulltext"
 	"aergo/ops/plumbing"
@@ -172,6 +173,10 @@ func (m *matcher) inXML(data []byte) bool {
 		switch t := token.(type) {
 		case xml.CharData:
 			pieces, joined = append(append(pieces, t...), '\n'), append(joined, t...)
+		case xml.Comment: // aergo keeps a formula's former result in one, after "was " and a letter for its kind
+			if result, ok := bytes.CutPrefix(t, []byte("was ")); ok && len(result) > 0 {
+				pieces = append(append(pieces, xmledit.Unescape(result[1:])...), '\n')
+			}
 		case xml.StartElement:
 			if slices.Contains([]string{"si", "c", "comment", "p", "s"}, t.Name.Local) { // a text, a paragraph or a space begins
 				joined = append(joined, ' ')

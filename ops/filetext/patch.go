@@ -10,6 +10,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -24,8 +25,9 @@ var ErrPath = problem.New("files.path", "cannot track this file")
 // compared, so a version cannot show a value that its table lacks.
 func PatchRows(ctx context.Context, r Tables, name Name, view View, data []byte) (*Draft, error) {
 	d := &Draft{Outline: view.Outline}
+	sheets := lists.Map(view.Tables, func(s TableView) string { return s.Reading.Sheet })
 	for i, s := range view.Tables {
-		part, changes, err := patchTable(ctx, r, name, s, data)
+		part, changes, err := patchTable(ctx, r, name, s, sheets, data)
 		if i > 0 && (errors.Is(err, query.ErrNoTable) || errors.Is(err, importer.ErrKey) || !name.isWorkbook()) {
 			continue
 		}
@@ -37,7 +39,7 @@ func PatchRows(ctx context.Context, r Tables, name Name, view View, data []byte)
 	return d, d.Replace(data)
 }
 
-func patchTable(ctx context.Context, r Tables, name Name, s TableView, data []byte) (*Part, change.List, error) {
+func patchTable(ctx context.Context, r Tables, name Name, s TableView, sheets []string, data []byte) (*Part, change.List, error) {
 	shown, err := r.Open(ctx, s.Table)
 	if err != nil {
 		return nil, nil, err
@@ -68,7 +70,7 @@ func patchTable(ctx context.Context, r Tables, name Name, s TableView, data []by
 		return nil, nil, err
 	}
 
-	file.Reading.Known = known // the patched file has other rows
+	file.TableSheets, file.Reading.Known = sheets, known // the patched file has other rows
 	part.Columns, part.Reading, part.File = change.NamesIn(shown.Schema), file.Reading, file
 	if len(changes) > 0 {
 		if data, _, err = EditRows(file, changes, name.RowOrder(ctx, r, s.Table, true)); err != nil {

@@ -91,6 +91,19 @@ func (b *Edits) Latest() form.Book {
 	return all
 }
 
+// DropCopies returns the stored copy and the file, each after [form.Book.DropCopies].
+func (b *Edits) DropCopies() (copied, file []byte, err error) {
+	all, err := readBook(b.main.Copy, b.others)
+	if err != nil {
+		return nil, nil, err
+	}
+	if copied, err = all.DropCopies(); err != nil {
+		return nil, nil, err
+	}
+	file, err = b.Latest().DropCopies()
+	return copied, file, err
+}
+
 // readBook returns all tables of another version of a workbook, given that version's main table.
 func readBook(main importer.File, others []Sheet) (form.Book, error) {
 	all := form.Book{main.File}
