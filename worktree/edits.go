@@ -166,7 +166,7 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 		return nil, err
 	}
 	e.askAboutColumns()
-	return e, nil
+	return e, cp.askAboutErased(ctx, w, e)
 }
 
 // readCopy opens a working file's table and parses aergo's stored copy of the file into e.Copy. It does

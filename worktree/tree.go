@@ -51,6 +51,8 @@ type clone struct {
 	record   *record.Record
 	owner    *owner.Guard
 	tracking *tracking.Files
+
+	repository string // the repository's folder
 }
 
 // Tree manages the working files of one repository. It is not safe for concurrent use. Several processes may
@@ -115,7 +117,7 @@ func openTree(api repo.API, repository, command string, isRepairing bool) (*Tree
 }
 
 func newTree(api repo.API, folder *disk.Folder, store *contents.Store, repository, command string) *Tree {
-	c := &clone{api: journal.New(api), disk: folder, contents: store}
+	c := &clone{api: journal.New(api), disk: folder, contents: store, repository: repository}
 	t := &Tree{clone: c, comparer: &comparer{clone: c}, release: func() {}}
 	t.comparer.DropAll()
 	c.record = record.New(folder, store, t.comparer, repository, command)

@@ -29,7 +29,8 @@ func TestStoriesServed(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(storyFolder, "merge_s*.txtar"))
 	must.Do(t, err)
-	for _, name := range []string{"show_file", "log_search", "diff_views", "upstream", "stash_apply", "proposals_checkout", "sql_changes"} {
+	for _, name := range []string{"show_file", "log_search", "diff_views", "upstream", "stash_apply", "proposals_checkout", "sql_changes",
+		"erase_late_copy"} {
 		files = append(files, filepath.Join(storyFolder, name+".txtar"))
 	}
 	runServed(t, files, new(sync.Map))
