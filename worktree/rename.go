@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	"aergo/ops/importer"
 	"aergo/table"
@@ -43,12 +44,8 @@ func (fd *finder) detectRenames(ctx context.Context) error {
 			untracked = fd.listUntracked(tracked, maxEntries)
 		}
 
-		var matches []string
-		for _, other := range untracked {
-			if fd.record.Files[other] == nil && fd.isRenameOf(ctx, name, other) {
-				matches = append(matches, other)
-			}
-		}
+		isUnlike := func(other string) bool { return fd.record.Files[other] != nil || !fd.isRenameOf(ctx, name, other) }
+		matches := slices.DeleteFunc(slices.Clone(untracked), isUnlike)
 		if len(matches) != 1 {
 			continue // status names the candidates as new files
 		}

@@ -12,6 +12,7 @@ import (
 
 	"aergo/format/formats"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -333,10 +334,7 @@ type planSaver struct {
 
 // stateOf returns all that the record says about a file.
 func (s *planSaver) stateOf(name string) string {
-	var states []*record.File
-	for _, other := range s.tree.record.WithOtherTables(filename.Path(name)) {
-		states = append(states, s.tree.record.Files[other])
-	}
+	states := lists.Map(s.tree.record.WithOtherTables(filename.Path(name)), func(n string) *record.File { return s.tree.record.Files[n] })
 	text, _ := json.Marshal(states) // cannot fail for plain data
 	return fmt.Sprint(string(text), s.tree.record.Claims[filename.Path(name)])
 }

@@ -127,7 +127,7 @@ func checkKey(t *lang.Table, key []lang.Value) error {
 }
 
 // rows reads the rows with the given keys in a single query. A missing row has nil Values.
-func (d database) rows(ctx context.Context, t *lang.Table, keys [][]lang.Value) (rows []link.Row, err error) {
+func (d database) rows(ctx context.Context, t *lang.Table, keys [][]lang.Value) ([]link.Row, error) {
 	var args []lang.Value
 	conditions := []string{"1 = 0"}
 	for _, key := range keys {
@@ -144,10 +144,7 @@ func (d database) rows(ctx context.Context, t *lang.Table, keys [][]lang.Value) 
 
 	found, err := d.query(ctx, "SELECT * FROM "+quoteIdentifier(t.Name)+" WHERE "+strings.Join(conditions, " OR "), args...)
 	there := byKey(t, found)
-	for _, key := range keys {
-		rows = append(rows, link.Row{Key: key, Values: there[keyIdentity(key)]})
-	}
-	return rows, err
+	return lists.Map(keys, func(key []lang.Value) link.Row { return link.Row{Key: key, Values: there[keyIdentity(key)]} }), err
 }
 
 func byKey(t *lang.Table, rows []link.Record) map[string]link.Record {

@@ -119,12 +119,8 @@ func readOrphans(ctx context.Context, sender, target rowReader, sample message.R
 // isSameCall reports whether two messages have the same sender, and call the same function with the same
 // arguments.
 func isSameCall(a, b message.Row) bool {
-	for _, column := range [...]string{"origin", "sender", "route", "contract", "function", "arguments"} {
-		if a[column].Text() != b[column].Text() {
-			return false
-		}
-	}
-	return true
+	differs := func(column string) bool { return a[column].Text() != b[column].Text() }
+	return !slices.ContainsFunc([]string{"origin", "sender", "route", "contract", "function", "arguments"}, differs)
 }
 
 // followsDropped reports whether the other ledger's link to this ledger has followed a block that this

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2/unstable"
 
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -73,10 +74,8 @@ func OutlineTOML(text []byte) (Part, error) {
 	sections := []tomlSection{{}}
 	for w.parser.Reset(text); w.parser.NextExpression(); {
 		x := w.parser.Expression()
-		names, path := w.namesOf(x), []string{}
-		for _, e := range names {
-			path = append(path, e.name)
-		}
+		names := w.namesOf(x)
+		path := lists.Map(names, func(e *entry) string { return e.name })
 		e := &entry{span: w.spanOf(x), name: value.JoinPath(path...), nameEnd: names[len(names)-1].to}
 		if x.Kind != unstable.KeyValue {
 			from := s.lineStart(e.nameEnd)

@@ -1,6 +1,9 @@
 package keyless
 
-import "aergo/table/hiddenkey"
+import (
+	"aergo/internal/lists"
+	"aergo/table/hiddenkey"
+)
 
 // An Order records which key each row of a file has. Contents alone do not tell that once most cells of a row
 // have changed in the table, or among equal rows.
@@ -59,10 +62,7 @@ func (k *Snapshot) restoreKeys(guessed []string) {
 	if recorded == nil {
 		return
 	}
-	isFree := make(map[string]bool, len(k.keys))
-	for _, key := range k.keys {
-		isFree[key] = true
-	}
+	isFree := lists.SetOf(k.keys)
 	take := func(key string) string {
 		if !isFree[key] {
 			return ""

@@ -20,11 +20,7 @@ func (b *document) SetDetails(tables []workbook.Placement, changes workbook.Chan
 		b.Fail(err)
 		return nil
 	}
-	for _, a := range changes.Addresses() {
-		if !d.setDetail(a, changes[a]) {
-			skipped = append(skipped, a)
-		}
-	}
+	skipped = slices.DeleteFunc(changes.Addresses(), func(a workbook.Address) bool { return d.setDetail(a, changes[a]) })
 	d.touchDependents(d.touched)
 	d.dropResults(d.touched.Has, d.HasCell)
 	return skipped
@@ -406,4 +402,17 @@ func (d *digester) setName(scope *xmledit.Node, a workbook.Address, text string)
 	d.declare("of")
 	list.Add(list.New("named-expression", "table:name", a.Key, "table:base-cell-address", base, "table:expression", written))
 	return true
+}
+
+// DefinedNames implements workbook.Book.
+func (b *document) DefinedNames() map[string][]string {
+	names := map[string][]string{}
+	for e := range b.Tree(contentPart).All("named-range", "named-expression") {
+		name, text := strings.ToLower(e.Get("name")), e.Get("expression")
+		if e.Name == "named-range" {
+			text = "=[" + e.Get("cell-range-address") + "]"
+		}
+		names[name] = append(names[name], formula.FromODF(text))
+	}
+	return names
 }

@@ -72,12 +72,7 @@ func (b *document) newDigester(tables []workbook.Placement) (*digester, error) {
 
 // tableIn returns the table on a sheet, or nil.
 func (d *digester) tableIn(sheet *xmledit.Node) *placedTable {
-	for _, t := range d.tables {
-		if t.sheet == sheet {
-			return t
-		}
-	}
-	return nil
+	return workbook.First(d.tables, func(t *placedTable) bool { return t.sheet == sheet })
 }
 
 // digest returns the [workbook.Form] that describes a spreadsheet whose tables' values have been removed.

@@ -55,11 +55,9 @@ func rowsIn(sheet *xmledit.Node) iter.Seq2[int, *xmledit.Node] {
 }
 
 func isGroup(e *xmledit.Node) bool {
-	switch e.Name {
-	case "table-header-rows", "table-row-group", "table-rows", "table-header-columns", "table-column-group", "table-columns":
-		return true
-	}
-	return false
+	return slices.Contains([]string{
+		"table-header-rows", "table-row-group", "table-rows", "table-header-columns", "table-column-group", "table-columns",
+	}, e.Name)
 }
 
 // cellsIn returns an iterator over the cell elements of a row. It yields the number of each element's first

@@ -7,6 +7,7 @@ import (
 
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 )
 
 // addNote adds the note, which may be nil, on the cell at an address of the file.
@@ -14,11 +15,7 @@ func (d *digester) addNote(at workbook.Address, note *xmledit.Node) {
 	if note == nil {
 		return
 	}
-	var lines []string
-	for p := range note.All("p") {
-		lines = append(lines, allText(p))
-	}
-	text := strings.Join(lines, "\n")
+	text := strings.Join(lists.Map(slices.Collect(note.All("p")), allText), "\n")
 	a, ok := d.NoteAddress(at.Sheet, at.Column, at.Row)
 	if !ok {
 		d.AddLook(at.Sheet, workbook.Notes, d.Position(at.Sheet, at.Column, at.Row), d.describe(note))

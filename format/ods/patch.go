@@ -9,6 +9,7 @@ import (
 	"aergo/format/numfmt"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -48,12 +49,7 @@ func (b *document) readContents() (*contents, error) {
 
 // sheetNamed returns the named sheet, or nil if it does not exist.
 func (c *contents) sheetNamed(name string) *xmledit.Node {
-	for _, sheet := range c.sheets {
-		if sheet.Get("name") == name {
-			return sheet
-		}
-	}
-	return nil
+	return workbook.First(c.sheets, func(sheet *xmledit.Node) bool { return sheet.Get("name") == name })
 }
 
 // Apply implements workbook.Book.
@@ -159,10 +155,7 @@ func (p *patch) moveRows() {
 		if !m.IsGone(number) {
 			rows = append(rows, row)
 		}
-		for _, added := range m.AddedAfter(number) {
-			rows = append(rows, p.newRow(added))
-		}
-		return rows
+		return append(rows, lists.Map(m.AddedAfter(number), p.newRow)...)
 	})
 	for _, area := range merged {
 		merge(p.sheet, m.Area(area, false), true)

@@ -46,9 +46,7 @@ func (b *document) Reorder(e *workbook.Edits, to map[int]int) error {
 	arriving := map[int]*xmledit.Node{}
 	for old, row := range to {
 		arriving[row] = p.rows[old]
-		for column := p.Left; column <= p.Right; column++ {
-			p.Touched.Add(p.SheetName, column, row)
-		}
+		p.TouchRow(row)
 	}
 	rowLines.replace(p.sheet, func(number int, row *xmledit.Node) []*xmledit.Node {
 		return []*xmledit.Node{cmp.Or(arriving[number], row)}

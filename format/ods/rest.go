@@ -12,6 +12,7 @@ import (
 	"aergo/format/formula"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 )
 
 // The rest of a spreadsheet is all that is neither a table's value nor a detail. It is described piece by
@@ -329,10 +330,7 @@ func (b *document) Graft(from workbook.Book, fromSheet, toSheet, topic string) b
 		return false
 	}
 
-	var order []string // the donor shows where its elements belong
-	for _, e := range source.Elements() {
-		order = append(order, e.Name)
-	}
+	order := lists.Map(source.Elements(), func(e *xmledit.Node) string { return e.Name }) // the donor shows where they belong
 	target.Children = slices.DeleteFunc(target.Children, func(e *xmledit.Node) bool { return e.Name != "" && topicOf(e.Name) == topic })
 	for _, e := range source.Elements() {
 		if topicOf(e.Name) == topic {

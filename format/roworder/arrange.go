@@ -1,6 +1,10 @@
 package roworder
 
-import "sync"
+import (
+	"sync"
+
+	"aergo/internal/lists"
+)
 
 // Arrange applies patches to rows and returns the resulting order, as indexes into rows. The rows must be
 // sorted by key, and the patches from oldest to newest.
@@ -31,13 +35,7 @@ func Arrange(rows []Mark, patches []Patch) []int {
 // chooseSort returns the last sort. It passes over one whose rows are mostly gone, if an earlier one names
 // twice as many that are there: two sides may each have given the rows new keys, and a merge keeps one set.
 func chooseSort(rows []Mark, patches []Patch) (chosen Patch) {
-	isThere := sync.OnceValue(func() map[Mark]bool {
-		set := make(map[Mark]bool, len(rows))
-		for _, row := range rows {
-			set[row] = true
-		}
-		return set
-	})
+	isThere := sync.OnceValue(func() map[Mark]bool { return lists.SetOf(rows) })
 	count := func(p Patch) (there, named int) {
 		for _, m := range p.Moves {
 			for _, row := range m.Rows {

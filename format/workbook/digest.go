@@ -128,12 +128,7 @@ func (d *Digester) AddTable(g *Gap, p *Patch) *Extent {
 
 // TableOn returns the table on a sheet, or nil.
 func (d *Digester) TableOn(sheet string) *Extent {
-	for _, t := range d.tables {
-		if strings.EqualFold(t.SheetName, sheet) {
-			return t
-		}
-	}
-	return nil
+	return First(d.tables, func(t *Extent) bool { return strings.EqualFold(t.SheetName, sheet) })
 }
 
 // IsHeading reports whether a cell names a column of a table.

@@ -139,10 +139,8 @@ func (o Outline) followSheets(m *sheetMap, names []string, before, after map[str
 	return was
 }
 
-func textsOf(cells []placedCell) (all tokens) {
-	for _, c := range cells {
-		all = append(all, c.text)
-	}
+func textsOf(cells []placedCell) tokens {
+	all := lists.Map(cells, func(c placedCell) string { return c.text })
 	slices.Sort(all)
 	return all
 }
@@ -185,10 +183,7 @@ func (x *alignment) rankNewcomers(rank func(old int) Line, end int, set func(now
 
 // followLines records in o the rows and columns of a sheet that have been inserted, deleted or moved.
 func (o Outline) followLines(s *sheetLines, before, after []placedCell) {
-	now := map[placedCell]bool{}
-	for _, c := range after {
-		now[c] = true
-	}
+	now := lists.SetOf(after)
 	if !slices.ContainsFunc(before, func(c placedCell) bool { return !now[c] }) {
 		return
 	}

@@ -38,11 +38,7 @@ type Manifest struct {
 
 // TableSheets returns the names of the sheets that hold tables.
 func (m *Manifest) TableSheets() []string {
-	names := []string{m.MainSheet}
-	for _, t := range m.Tables {
-		names = append(names, t.Sheet)
-	}
-	return names
+	return append([]string{m.MainSheet}, lists.Map(m.Tables, func(t TableSheet) string { return t.Sheet })...)
 }
 
 // TableSheet names the table that a sheet holds, and the options for reading it.

@@ -226,12 +226,7 @@ func (x *axis) setState(l Line, text string, parse func(string) Line) {
 
 // named returns the sheet with the given name, ignoring case, or nil.
 func (m *sheetMap) named(name string) *sheetLines {
-	for _, s := range m.sheets {
-		if strings.EqualFold(s.name, name) {
-			return s
-		}
-	}
-	return nil
+	return First(m.sheets, func(s *sheetLines) bool { return strings.EqualFold(s.name, name) })
 }
 
 func (m *sheetMap) idOf(name string) string {

@@ -93,11 +93,11 @@ func (p *Patch) RetainRow(row int, why string) {
 func (p *Patch) SetCells(rename func(column int), set func(row int, values Values)) {
 	m := &p.Move
 	for _, row := range m.Gone {
-		p.touchRow(m.Row(row) - 1)
-		p.touchRow(m.Row(row))
+		p.TouchRow(m.Row(row) - 1)
+		p.TouchRow(m.Row(row))
 	}
 	for _, row := range p.emptied {
-		p.touchRow(m.Row(row))
+		p.TouchRow(m.Row(row))
 	}
 
 	for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
@@ -109,11 +109,12 @@ func (p *Patch) SetCells(rename func(column int), set func(row int, values Value
 	for i, values := range p.Added {
 		row := m.NewRow(i)
 		set(row, values)
-		p.touchRow(row)
+		p.TouchRow(row)
 	}
 }
 
-func (p *Patch) touchRow(row int) {
+// TouchRow adds the cells of one of the table's rows to p.Touched.
+func (p *Patch) TouchRow(row int) {
 	for column := p.Left; column <= p.Right && row > p.Header && row <= p.Move.NewLast(); column++ {
 		p.Touched.Add(p.SheetName, column, row)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
+	"aergo/internal/lists"
 )
 
 // Ranges records which rows of a workbook's tables its formulas read.
@@ -106,10 +107,7 @@ func (r *Ranges) compare(before *Ranges) (all commonRows) {
 }
 
 func (t *TableRows) rowsAlsoIn(other *TableRows) (rows []int) {
-	has := make(map[string]bool, len(other.Marks))
-	for _, mark := range other.Marks {
-		has[mark] = true
-	}
+	has := lists.SetOf(other.Marks)
 	for i, mark := range t.Marks {
 		if has[mark] {
 			rows = append(rows, t.Rows[i])

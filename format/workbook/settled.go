@@ -3,6 +3,8 @@ package workbook
 import (
 	"maps"
 	"slices"
+
+	"aergo/internal/lists"
 )
 
 // IsSettled reports whether no row or key has moved since the base, and MergeFormulas would find nothing. A
@@ -17,10 +19,7 @@ func (f Format) IsSettled(merged []byte, m Merge, key []string) bool {
 	if !canCut || err != nil {
 		return false
 	}
-	files := [][]byte{m.Base}
-	for _, side := range m.Sides {
-		files = append(files, side.Data)
-	}
+	files := append([][]byte{m.Base}, lists.Map(m.Sides, func(side Side) []byte { return side.Data })...)
 	if merged != nil {
 		files = append(files, merged)
 	}

@@ -67,9 +67,7 @@ func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult
 			skipped = append(skipped, a)
 		}
 	}
-	for _, at := range b.SetDetails(placed, changes) {
-		skipped = append(skipped, to.identify(at))
-	}
+	skipped = append(skipped, lists.Map(b.SetDetails(placed, changes), to.identify)...)
 	// Do not warn about a skipped change that only restores a default, or that concerns a deleted row of the
 	// table. Nothing is lost in these cases.
 	skipped = slices.DeleteFunc(skipped, func(a Address) bool { return u.Details[a] == "" || a.IsInTable() })

@@ -169,3 +169,19 @@ func LastRow(all []Sheet, name string) (last int, err error) {
 	})
 	return last, err
 }
+
+// First returns the first element for which is reports true, or nil.
+func First[E any](all []*E, is func(*E) bool) *E {
+	if i := slices.IndexFunc(all, is); i >= 0 {
+		return all[i]
+	}
+	return nil
+}
+
+// List is a drop-down list that a workbook offers in some cells of a sheet.
+type List struct {
+	Areas    []formula.Ref // the cells that offer it
+	Values   []string      // if the list states them
+	Source   string        // otherwise the formula that names their cells, in Excel's syntax
+	IsStrict bool          // a spreadsheet refuses other values
+}

@@ -163,11 +163,7 @@ func (d *digester) addColumns(g *grid, col *xmledit.Node) {
 // SetDetails implements workbook.Book.
 func (b *document) SetDetails(tables []workbook.Placement, changes workbook.Changes) (skipped []workbook.Address) {
 	d := b.newDigester(tables)
-	for _, a := range changes.Addresses() {
-		if !d.setDetail(a, changes[a]) {
-			skipped = append(skipped, a)
-		}
-	}
+	skipped = slices.DeleteFunc(changes.Addresses(), func(a workbook.Address) bool { return d.setDetail(a, changes[a]) })
 
 	if len(d.touched) > 0 {
 		d.fitColumnNames()

@@ -55,12 +55,7 @@ func (b *document) newDigester(tables []workbook.Placement) *digester {
 
 // tableIn returns the table on a sheet, or nil.
 func (d *digester) tableIn(g *grid) *placedTable {
-	for _, t := range d.tables {
-		if t.tableGrid == g {
-			return t
-		}
-	}
-	return nil
+	return workbook.First(d.tables, func(t *placedTable) bool { return t.tableGrid == g })
 }
 
 // digest returns the [workbook.Form] that describes a workbook whose table values have already been removed.
@@ -134,11 +129,10 @@ func (d *digester) describeStyle(xf *xmledit.Node) string {
 	text := cmp.Or(d.codes[id], id) + d.describe(&xmledit.Node{
 		Name: xf.Name, Raw: xmledit.Without(xf.Raw, "numFmtId", "fontId", "fillId", "borderId", "xfId"), Children: xf.Children,
 	})
-	parts := []string{text}
 	for _, name := range styleLists() {
-		parts = append(parts, d.describe(at(d.lists[name], cmp.Or(xf.Get(name+"Id"), "0"))))
+		text += d.describe(at(d.lists[name], cmp.Or(xf.Get(name+"Id"), "0")))
 	}
-	return strings.Join(parts, "")
+	return text
 }
 
 // styleName returns the named style on which a cell's style is based, or "" for the default.

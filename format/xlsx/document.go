@@ -12,6 +12,7 @@ import (
 	"aergo/format/xmledit"
 	"aergo/format/zipedit"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 )
 
 // document is an open workbook.
@@ -119,9 +120,7 @@ func (b *document) Sheets() []workbook.Sheet {
 
 			HiddenLines: func() ([]workbook.HiddenLines, error) { return b.hiddenLines(s) },
 		}
-		for _, t := range b.nativeTables(s) {
-			all[i].Tables = append(all[i].Tables, describeTable(t))
-		}
+		all[i].Tables = lists.Map(b.nativeTables(s), describeTable)
 	}
 	return all
 }

@@ -279,10 +279,8 @@ func (p *patch) renameColumn(column int) {
 	p.tableGrid.extendDimension(column, p.Header)
 	r := p.tableGrid.row(p.HeadingRow(column))
 	style := 0
-	for _, c := range r.cells {
-		if c.column == column-1 {
-			style = c.style()
-		}
+	if i := slices.IndexFunc(r.cells, func(c cell) bool { return c.column == column-1 }); i >= 0 {
+		style = r.cells[i].style()
 	}
 	if c := p.tableGrid.cell(r, column, style); c.isFormula() {
 		p.Wishes = append(p.Wishes, workbook.PendingValue{Column: column, Row: r.number, Enc: p.Heading(column)})

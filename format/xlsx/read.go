@@ -112,8 +112,6 @@ func (a *arrays) mark(cells []cell, row int) {
 			*a = append(*a, c.f.area)
 			continue
 		}
-		for _, r := range *a {
-			c.inArray = c.inArray || r.HasColumn(c.column) && r.HasRow(row)
-		}
+		c.inArray = c.inArray || slices.ContainsFunc(*a, func(r formula.Ref) bool { return r.HasColumn(c.column) && r.HasRow(row) })
 	}
 }

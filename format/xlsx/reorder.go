@@ -32,9 +32,7 @@ func (b *document) Reorder(e *workbook.Edits, to map[int]int) error {
 	p.reorderRows(to)
 
 	for _, row := range to {
-		for column := p.Left; column <= p.Right; column++ {
-			p.Touched.Add(p.SheetName, column, row)
-		}
+		p.TouchRow(row)
 	}
 	p.invalidateResults()
 	p.store()

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
 )
@@ -14,12 +15,8 @@ import (
 // nativeTable returns the element of the native Excel table that contains the patched rows, or nil if there
 // is none.
 func (p *patch) nativeTable() *xmledit.Node {
-	for _, t := range p.book.nativeTables(p.tableGrid.sheet) {
-		if p.Own != nil && describeTable(t).Name == p.Own.Name {
-			return t
-		}
-	}
-	return nil
+	isOwn := func(t *xmledit.Node) bool { return p.Own != nil && describeTable(t).Name == p.Own.Name }
+	return workbook.First(p.book.nativeTables(p.tableGrid.sheet), isOwn)
 }
 
 // fitTables makes the native tables end at their last row, and makes their column names match their header

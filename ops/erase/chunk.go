@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table"
@@ -115,9 +116,7 @@ func (d *redaction) takesStatements(mark []byte, tx *object.Transaction) bool {
 		return false
 	}
 	d.addValue(statementField, object.Sum(mark))
-	for _, s := range all {
-		d.statements = append(d.statements, s.SQL)
-	}
+	d.statements = append(d.statements, lists.Map(all, func(s query.RecordedStatement) string { return s.SQL })...)
 	return true
 }
 

@@ -19,6 +19,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -433,4 +434,34 @@ func (d *redaction) redactToFit(h object.Hash, data []byte) ([]byte, error) {
 		d.useNulls = false
 	}
 	return fresh, err
+}
+
+// dropCutsOf calls dropCuts for a block. Releases before edition 4 would refuse such an erasure.
+func (d *redaction) dropCutsOf(ctx context.Context, b branch.Block) error {
+	edition, err := branch.EditionOf(b)
+	if err != nil {
+		return err
+	}
+	if !editions.Of(edition).ErasableCuts {
+		return nil
+	}
+	return d.dropCuts(ctx, b.Header.Tree)
+}
+
+// dropCuts replaces a transaction tree that has cuts, since these hold copies of rows.
+func (d *redaction) dropCuts(ctx context.Context, h object.Hash) error {
+	if d.replaced[h] {
+		return nil
+	}
+	tree, err := d.ledger.Tree(ctx, branch.Block{Header: &object.Header{Tree: h}})
+	if err != nil {
+		return plumbing.IgnoreLacking(err)
+	}
+	if tree.Cuts() == 0 {
+		return nil
+	}
+	by, data := erasure.NoTree()
+	d.replaced[h] = true
+	d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replacement{Object: h, By: by})
+	return d.writer.Put(object.KindTree, by, data)
 }

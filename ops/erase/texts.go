@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
@@ -83,8 +84,5 @@ func (d *redaction) listKeyTexts(ctx context.Context, now query.Snapshot) (texts
 		return nil, nil
 	}
 	parts, err := rowkey.Decode(d.Tuple)
-	for _, part := range parts {
-		texts = append(texts, part.String())
-	}
-	return texts, err
+	return lists.Map(parts, rowkey.Component.String), err
 }

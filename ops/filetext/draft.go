@@ -10,6 +10,7 @@ import (
 	"aergo/format/keyless"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 )
@@ -60,11 +61,8 @@ func (p *Part) ReadArranged(a importer.Arrangement) (err error) {
 func (d *Draft) Data() []byte { return d.Parts[0].File.Data }
 
 // Book returns the parsed tables.
-func (d *Draft) Book() (all form.Book) {
-	for _, part := range d.Parts {
-		all = append(all, part.File.File)
-	}
-	return all
+func (d *Draft) Book() form.Book {
+	return lists.Map(d.Parts, func(part *Part) form.File { return part.File.File })
 }
 
 // Reread is like Replace, with the options that the tables were last read with.

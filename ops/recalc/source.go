@@ -134,10 +134,8 @@ func (s *source) readBook(ctx context.Context) (*book, error) {
 		b.obstacle = "the workbook is too large to compute here"
 	}
 
-	needsRows := b.obstacle == "" && b.mayHaveFormulasOrLists()
-	for _, t := range b.tables {
-		needsRows = needsRows || t != nil && len(t.record.Fields()) > 0
-	}
+	needsRows := b.obstacle == "" && b.mayHaveFormulasOrLists() ||
+		slices.ContainsFunc(b.tables, func(t *bookTable) bool { return t != nil && len(t.record.Fields()) > 0 })
 	if !needsRows {
 		b.obstacle = cmp.Or(b.obstacle, "the workbook has no formulas")
 		return b, ctx.Err()

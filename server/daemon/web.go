@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/net/peer"
 	"aergo/net/transfer"
 	"aergo/ops/mempool"
@@ -129,11 +130,7 @@ func (s Settings) hosts() []string {
 	if s.Public && len(s.GatewayNames) == 0 {
 		return nil
 	}
-	all := []string{"localhost", "127.0.0.1", "::1", "[::1]"}
-	for _, name := range s.GatewayNames {
-		all = append(all, strings.ToLower(name))
-	}
-	return all
+	return append([]string{"localhost", "127.0.0.1", "::1", "[::1]"}, lists.Map(s.GatewayNames, strings.ToLower)...)
 }
 
 func (d *Daemon) reportRequest(r gateway.Report) {

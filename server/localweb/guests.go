@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -173,12 +174,8 @@ func (s *Server) guestHost() string {
 
 // Guests returns each guest's name and sign-in URL, for the owner to pass on.
 func (s *Server) Guests() []Guest {
-	var out []Guest
 	scheme, _ := s.guestScheme()
-	for _, g := range s.guests {
-		out = append(out, Guest{g.user.Name, scheme + s.guestHost() + openPath + g.secret})
-	}
-	return out
+	return lists.Map(s.guests, func(g guest) Guest { return Guest{g.user.Name, scheme + s.guestHost() + openPath + g.secret} })
 }
 
 func (s *Server) findGuestBySecret(secret string) (object.Identity, bool) {

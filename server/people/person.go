@@ -141,11 +141,7 @@ func (p *Person) Keys() []key.Public {
 		return nil
 	}
 
-	keys := []key.Public{p.Key}
-	for _, m := range p.Machines {
-		keys = append(keys, m.Key)
-	}
-	return keys
+	return append([]key.Public{p.Key}, lists.Map(p.Machines, func(m Machine) key.Public { return m.Key })...)
 }
 
 // Has reports whether k is a current key of the person, and the person is active.

@@ -21,6 +21,7 @@ import (
 	"aergo/format/docversion"
 	"aergo/format/form"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/table/value"
@@ -84,11 +85,7 @@ func newChange(base record.EarlierForm, before *workbook.Snapshot, now *workbook
 
 // Latest returns the present content of a workbook's tables.
 func (b *Edits) Latest() form.Book {
-	all := form.Book{b.main.Latest().File}
-	for _, other := range b.others {
-		all = append(all, other.Latest().File)
-	}
-	return all
+	return lists.Map(append([]Sheet{b.main}, b.others...), func(s Sheet) form.File { return s.Latest().File })
 }
 
 // DropCopies returns the stored copy and the file, each after [form.Book.DropCopies].

@@ -8,6 +8,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/ops/choices"
 	"aergo/ops/exchange"
 	"aergo/ops/importer"
@@ -47,10 +48,7 @@ func FindMarks(ctx context.Context, api repo.API, w *record.File, advice string)
 		if conflict.Kind == choices.InSchema {
 			return nil
 		}
-		sides := []string{"this branch has " + describeContent(conflict.Sides[0])}
-		for _, other := range conflict.Sides[1:] {
-			sides = append(sides, describeOtherSide(other))
-		}
+		sides := append([]string{"this branch has " + describeContent(conflict.Sides[0])}, lists.Map(conflict.Sides[1:], describeOtherSide)...)
 		text := strings.Join(sides, ", ") + ". To resolve the conflict, " + advice
 		marks = append(marks, Mark{Tuple: key.Append(nil, c.Key...), Field: c.Field, Text: text})
 		return nil

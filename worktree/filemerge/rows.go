@@ -13,6 +13,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/format/linemerge"
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
@@ -92,9 +93,7 @@ func (r reader) read(version []byte) (rows []row, _ error) {
 			if err != nil {
 				return err
 			}
-			for _, c := range components {
-				parts = append(parts, c.String())
-			}
+			parts = lists.Map(components, key.Component.String)
 		}
 		x := row{strings.Join(parts, ","), map[string]string{}}
 		for _, f := range table.FieldList(fields) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/worktree/filename"
 )
 
@@ -34,11 +35,8 @@ func (r *Record) WithOtherTables(name string) []string {
 }
 
 // TablesOf returns the tables that some working files show.
-func (r *Record) TablesOf(names []string) (tables []string) {
-	for _, name := range names {
-		tables = append(tables, r.Files[name].Table)
-	}
-	return tables
+func (r *Record) TablesOf(names []string) []string {
+	return lists.Map(names, func(name string) string { return r.Files[name].Table })
 }
 
 // Forget removes the record of a working file, and the records of its other tables.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -40,11 +41,8 @@ func WithCompleted(ctx context.Context, r repo.API, err error) error {
 		return err
 	}
 
-	var done []string
-	for _, e := range slices.Backward(entries) {
-		done = append(done, describeOperation(e))
-	}
-	done = slices.Compact(done)
+	done := slices.Compact(lists.Map(entries, describeOperation))
+	slices.Reverse(done)
 	if more := len(done) - maxCompleted; more > 0 {
 		done = append(done[:maxCompleted], Count(more, "more step", "")+" (see aergo op log)")
 	}

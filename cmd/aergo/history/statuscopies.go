@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/internal/lists"
 	"aergo/ops/synced"
 	"aergo/repo"
 )
@@ -14,10 +15,7 @@ const copiesAdvice = "run aergo fsck --repair"
 // findConflictedCopies returns the files in the repository's folder that a sync client has set aside.
 func (a Commands) findConflictedCopies(ctx context.Context, api repo.API) (files []string) {
 	if r, ok := api.(*repo.Repo); ok {
-		for _, c := range synced.Glance(ctx, r.Inside()) {
-			files = append(files, c.File)
-		}
-		return files
+		return lists.Map(synced.Glance(ctx, r.Inside()), func(c synced.Copy) string { return c.File })
 	}
 
 	// Perhaps only the daemon can read the files. But every conflict leaves a copy of the operation log.

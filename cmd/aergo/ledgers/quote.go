@@ -16,6 +16,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/words"
@@ -228,10 +229,8 @@ func (a Commands) noteQuoted(q QuotedJSON) {
 		a.UI.Note("not quoted, because they are too long or not columns of the table: %s", strings.Join(q.Omitted, ", "))
 	}
 
-	var shown []string
-	for _, table := range slices.Sorted(maps.Keys(q.Neighbours)) {
-		shown = append(shown, cli.Count(q.Neighbours[table], "other row", "")+" of "+table)
-	}
+	describe := func(table string) string { return cli.Count(q.Neighbours[table], "other row", "") + " of " + table }
+	shown := lists.Map(slices.Sorted(maps.Keys(q.Neighbours)), describe)
 	if len(shown) > 0 {
 		a.UI.Note("the proof also shows %s to everybody who can read this repository", strings.Join(shown, ", "))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -70,11 +71,8 @@ func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Set
 		values[directory.SettingAllow] = o.allow
 	}
 
-	var all []directory.Setting
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		all = append(all, directory.Setting{Name: name, Value: values[name]})
-	}
-	return admin.WithTolerance(all), nil
+	settingOf := func(name string) directory.Setting { return directory.Setting{Name: name, Value: values[name]} }
+	return admin.WithTolerance(lists.Map(slices.Sorted(maps.Keys(values)), settingOf)), nil
 }
 
 // readSettings returns the network settings in a TOML file, or nil if file is empty.

@@ -188,10 +188,8 @@ func WriteJSON(w io.Writer, q *Answer) error {
 
 // WriteLines writes an object for each row, as aergo sql --json does.
 func WriteLines(w io.Writer, q *Answer) error {
-	names := make([][]byte, len(q.Columns))
-	for i, name := range words.Distinct(q.Columns, func(c repo.QueryColumn) string { return c.Name }) {
-		names[i] = encodeLine(name)
-	}
+	distinct := words.Distinct(q.Columns, func(c repo.QueryColumn) string { return c.Name })
+	names := lists.Map(distinct, func(name string) []byte { return encodeLine(name) })
 	var buf []byte
 	_, err := q.Each(func(row [][]byte) error {
 		buf = buf[:0]
