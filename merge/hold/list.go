@@ -2,6 +2,7 @@ package hold
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"aergo/branch/runset"
@@ -70,22 +71,31 @@ func (l *list) leaderOf(tx cellmerge.Tx) cellmerge.Tx { return cmp.Or(l.entries[
 // maxListBytes leaves room for the rest of an order.
 const maxListBytes = object.MaxSizeBytes - 2*object.MaxMessageBytes
 
-// holds returns the list for an order. If the causes would not fit, it leaves out their details.
+// holds returns the list for an order. If the causes would not fit, it leaves out their details. If the list
+// is still too long, it sorts the transactions, so that they join into fewer runs.
 func (l *list) holds() []object.Hold {
-	holds := l.groupBy(func(c object.HoldCause) object.HoldCause { return c })
+	holds := l.groupBy(l.order, func(c object.HoldCause) object.HoldCause { return c })
+	briefly := func(c object.HoldCause) object.HoldCause { return object.HoldCause{Fate: c.Fate, Reason: c.Reason} }
+	if !fitsOrder(holds) {
+		holds = l.groupBy(l.order, briefly)
+	}
+	if !fitsOrder(holds) {
+		holds = l.groupBy(slices.SortedFunc(slices.Values(l.order), cellmerge.Tx.Compare), briefly)
+	}
+	return holds
+}
+
+func fitsOrder(holds []object.Hold) bool {
 	var encoded []byte
 	for i := range holds {
 		encoded = object.AppendHold(encoded, &holds[i])
 	}
-	if len(holds) <= object.MaxOrderItems/2 && len(encoded) <= maxListBytes {
-		return holds
-	}
-	return l.groupBy(func(c object.HoldCause) object.HoldCause { return object.HoldCause{Fate: c.Fate, Reason: c.Reason} })
+	return len(holds) <= object.MaxOrderItems/2 && len(encoded) <= maxListBytes
 }
 
-func (l *list) groupBy(simplify func(object.HoldCause) object.HoldCause) (holds []object.Hold) {
+func (l *list) groupBy(order []cellmerge.Tx, simplify func(object.HoldCause) object.HoldCause) (holds []object.Hold) {
 	index := map[object.HoldCause]int{}
-	for _, tx := range l.order {
+	for _, tx := range order {
 		cause := simplify(l.entries[tx].HoldCause)
 		at, ok := index[cause]
 		if !ok {
