@@ -183,7 +183,7 @@ func onlyHead(ctx context.Context, r repo.API, req proposal.Request) (string, er
 
 // notePending warns that uncommitted changes, if there are any, are not part of the proposal.
 func (a Commands) notePending(ctx context.Context, r repo.API) {
-	if s, err := r.Status(ctx); err == nil && s.Pending > 0 {
+	if at, err := r.Position(ctx); err == nil && at.HasPending { // Status would read all branches
 		a.UI.Note("your uncommitted changes are not part of the proposal; run aergo commit first")
 	}
 }

@@ -45,8 +45,11 @@ func (f *remoteFlags) readFlags(c *cobra.Command) {
 // is the default if it has proposals of its own, or no origin.
 func (f *remoteFlags) resolve(ctx context.Context, r repo.API) (string, error) {
 	remotes, err := r.Remotes(ctx)
-	if err != nil || f.here {
+	if err != nil {
 		return "", err
+	}
+	if f.here || len(remotes) == 0 && f.remote == "" { // listing thousands of branches would not change that
+		return "", nil
 	}
 	if f.remote == "" {
 		branches, _, err := r.Branches(ctx)
