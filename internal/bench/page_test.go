@@ -87,18 +87,24 @@ func BenchmarkPage(b *testing.B) {
 	if !*writePage {
 		return
 	}
-	if !b.Failed() && len(measured) == 1 && len(measured[0].jobs) > 0 {
+	switch {
+	case !b.Failed() && len(measured) == 1 && len(measured[0].jobs) > 0:
 		replaceSection(b, last+fmt.Sprintf("\nMeasured by `make bench SUITE=%s` at commit %s, on %s, at a load average of %s.\n",
 			*suiteName, strings.TrimSpace(string(commit)), describeMachine(), load))
-		return
-	}
-	if b.Failed() || len(measured) != len(sections) {
+	case !b.Failed() && len(measured) == len(sections):
+		must.Do(b, os.WriteFile(pageFile, page, 0o644))
+	default:
 		b.Fatal("the page needs exactly one run of every section")
 	}
-	must.Do(b, os.WriteFile(pageFile, page, 0o644))
+	if headline := headlineJobs(*tableRows); slices.Contains(measured[0].jobs, headline[len(headline)-1]) {
+		writeReadmeTable(b, measured[0].markdown(headline))
+	}
+}
+
+func writeReadmeTable(b *testing.B, table string) {
 	parts := splitReadme(b)
 	parts[1] = fmt.Sprintf("Milliseconds on a table of %s rows, on %d cores. The fastest is bold; an empty cell was not measured.\n\n%s\n",
-		formatCount(*tableRows), runtime.NumCPU(), keepElapsedTimes(measured[0].markdown(headlineJobs(*tableRows))))
+		formatCount(*tableRows), runtime.NumCPU(), keepElapsedTimes(table))
 	must.Do(b, os.WriteFile(readmeFile, []byte(strings.Join(parts, readmeMark)), 0o644))
 }
 
@@ -120,7 +126,10 @@ func replaceSection(b *testing.B, text string) {
 
 // headlineJobs returns the commands that the README shows.
 func headlineJobs(rows int) []string {
-	return []string{opImport, "status", changeName(rows / 1000), mergeName(scattered, rows/1000), mergeName(conflictingSides, rows/10)}
+	return []string{
+		opImport, "status", changeName(rows / 1000), mergeName(scattered, rows/1000),
+		mergeName(scattered, rows/10) + withRules, mergeName(conflictingSides, rows/10) + withRules,
+	}
 }
 
 // keepElapsedTimes removes the processor times from a table of commands, and its third column, the memory.

@@ -85,8 +85,10 @@ func (t *tableBench) measureRuledMerges(with tool, base string, kind mergeKind, 
 	folder := t.copyOf(with, base)
 	t.run(with, folder, with.addRules...)
 	t.run(with, folder, with.commit...)
-	t.measureMergesIn(with, folder, kind, count, mergeName(kind, count)+", with NOT NULL and a CHECK")
+	t.measureMergesIn(with, folder, kind, count, mergeName(kind, count)+withRules)
 }
+
+const withRules = ", with NOT NULL and a CHECK"
 
 // measureMergesIn makes the two branches in folder, measures their merge as job, and removes the folder.
 func (t *tableBench) measureMergesIn(with tool, folder string, kind mergeKind, count int, job string) (changed []cost) {
