@@ -49,13 +49,8 @@ type Copy struct {
 // RunSince is like Run, for a file that was exported at an earlier revision and then edited. It keeps the
 // changes that other users have made to the table since the export. If these users have changed the same
 // cells as the file, it fails with change.ErrDisputed and changes nothing.
-func RunSince(ctx context.Context, api API, file Export, req Request) (Result, error) {
-	out, _, err := RunAndCopy(ctx, api, file, req)
-	return out, err
-}
-
-// RunAndCopy is like RunSince, and also returns the file as the start of further edits.
-func RunAndCopy(ctx context.Context, api API, file Export, req Request) (out Result, next *Copy, err error) {
+// It also returns the file as the start of further edits.
+func RunSince(ctx context.Context, api API, file Export, req Request) (out Result, next *Copy, err error) {
 	var e *Edits
 	var v *View
 	if file.Copy != nil {
@@ -70,7 +65,7 @@ func RunAndCopy(ctx context.Context, api API, file Export, req Request) (out Res
 	if out, err = e.applyExport(ctx, api, v, file, req); err != nil {
 		return out, nil, err
 	}
-	next, err = e.copyFile(ctx, api, *v, req)
+	next, err = e.copyFile(ctx, api, *v)
 	return out, next, err
 }
 
@@ -144,8 +139,8 @@ func (t *Table) withoutLost(formatName string, edits change.List) change.List {
 }
 
 // copyFile returns the file whose edits have just been applied.
-func (e *Edits) copyFile(ctx context.Context, api API, v View, req Request) (*Copy, error) {
-	schema, err := api.Schema(ctx, req.Table, "")
+func (e *Edits) copyFile(ctx context.Context, api API, v View) (*Copy, error) {
+	schema, err := api.Schema(ctx, e.Table.Name, "")
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +150,7 @@ func (e *Edits) copyFile(ctx context.Context, api API, v View, req Request) (*Co
 			v.Columns[column.Field()] = name
 		}
 	}
-	next := &Copy{Data: e.File.Data, View: v, Request: &req}
+	next := &Copy{Data: e.File.Data, View: v, Request: v.Reading.once}
 	if e.File.HidesKey() {
 		next.Keys = e.File.Snapshot().Bytes()
 	}

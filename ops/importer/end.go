@@ -22,7 +22,7 @@ import (
 // that count must follow when the user adds or removes them. Otherwise totals would become a row, or the last
 // row would become text.
 
-// readAboveTotals is like read for the working file of a new table, which ends above a totals row.
+// readAboveTotals is like read for a working file or an upload, which ends above any new totals.
 func (im *importer) readAboveTotals(ctx context.Context, in io.Reader) error {
 	data, err := readAll(in)
 	if err != nil {
@@ -34,6 +34,13 @@ func (im *importer) readAboveTotals(ctx context.Context, in io.Reader) error {
 	}
 	line := im.file.Rows.TotalsLine()
 	if line == 0 {
+		return nil
+	}
+	stored, err := im.before.storedRow(ctx, im.file.lastRow().tuple)
+	if err != nil {
+		return err
+	}
+	if stored != nil {
 		return nil
 	}
 
@@ -57,8 +64,17 @@ func (e *Edits) readToEnd(v *View, r ReadSettings, data []byte) (File, error) {
 		return read(*r.StatedBelow)
 	}
 	f, fault := read(r.Below)
-	if r.once != nil {
-		return f, fault
+	if req := r.once; req != nil {
+		switch {
+		case fault != nil || req.LastRow > 0 || f.Rows.Len() == 0 || e.Copy.hasRow(f.lastRow().tuple):
+			return f, fault
+		case !req.Lenient:
+			return f, f.Rows.CheckNoTotals()
+		case f.Rows.TotalsLine() == 0:
+			return f, nil
+		}
+		req.LastRow = f.Rows.TotalsLine() - 1
+		return read(0)
 	}
 
 	lastRow := 0
@@ -112,22 +128,18 @@ func (e *Edits) findEndWithoutFooter(v *View, f, whole File) int {
 	before, unfit := v.Read(e.Table, all.Stored(), e.Copy.Data)
 	wasNoRow := unfit != nil || before.Rows.HasTotalsLabel()
 	if wasNoRow && !whole.Rows.HasTotalsLabel() {
-		return whole.Rows.Line(whole.lastRow())
+		return whole.Rows.Line(whole.lastRow().at)
 	}
 
-	last := e.Copy.lastRow()
-	line := 0
-	_ = e.Copy.Rows.EachIn(last, last+1, func(_ int, tuple, _ []byte) error { // Sort has read the rows
-		if i, found := whole.Rows.Find(tuple); found && !f.hasRow(tuple) {
-			line = whole.Rows.Line(i)
-		}
-		return nil
-	})
-	return line
+	last := e.Copy.lastRow().tuple
+	if i, found := whole.Rows.Find(last); found && !f.hasRow(last) {
+		return whole.Rows.Line(i)
+	}
+	return 0
 }
 
-// lastRow returns the index of the row that comes last in the file, which must have one.
-func (f File) lastRow() int { return f.Rows.InputOrder()[f.Rows.Len()-1] }
+// lastRow returns the row that comes last in the file, which must have one.
+func (f File) lastRow() *row { return f.rowAt(f.Rows.InputOrder()[f.Rows.Len()-1], true) }
 
 // checkTotals refuses edits that make a row of totals, unless the user has said where the table ends.
 func (e *Edits) checkTotals() error {

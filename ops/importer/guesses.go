@@ -12,7 +12,7 @@ import (
 // readChecked is like read, but takes no totals for a row, and no date whose century is in doubt.
 func (im *importer) readChecked(ctx context.Context, in io.Reader) error {
 	read := im.read
-	if im.req.Lenient && im.req.LastRow == 0 && !HasKey(im.before.Schema) {
+	if im.req.Lenient && im.req.LastRow == 0 {
 		read = im.readAboveTotals
 	}
 	if err := read(ctx, in); err != nil {

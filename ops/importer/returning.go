@@ -138,7 +138,7 @@ func (s *baseSearch) parse(ctx context.Context, data []byte) bool {
 
 func (s *baseSearch) search(ctx context.Context) (out Bases, _ error) {
 	f := copies.File{HidesKey: s.file.HidesKey(), KeepsRows: !s.Request.DeleteMissing, Counters: change.CountersOf(s.table.Schema)}
-	f.Edits = func(behind change.List) (change.List, error) { return s.editsOfCells(ctx, behind) }
+	f.MayAdopt, f.Edits = true, func(behind change.List) (change.List, error) { return s.editsOfCells(ctx, behind) }
 	found, err := copies.Find(f, s.steps(ctx))
 	if err != nil {
 		return out, err

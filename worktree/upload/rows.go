@@ -109,7 +109,7 @@ func (p *Plan) importEdits(
 		Name: p.Name, Data: p.Data, Revision: cmp.Or(p.Base, "HEAD"), Copy: p.Copy.ofTable(ctx, api, req.Table),
 		AddsToCounters: p.Base != "" && !p.IsForeign, IsChecked: !p.Force && !p.IsForeign, AsIs: p.Force, Settle: settle,
 	}
-	done, next, err = importer.RunAndCopy(ctx, api, file, req)
+	done, next, err = importer.RunSince(ctx, api, file, req)
 	at, ok := errors.AsType[*format.Error](err)
 	disprovesKey := errors.Is(err, format.ErrDuplicate) || ok && at.Name == schema.Key[0]
 	if !disprovesKey || !edit.KeyGivesWay(ctx, api, req.Table, "") {
@@ -120,7 +120,7 @@ func (p *Plan) importEdits(
 	if _, err := worktree.ChangeSchema(ctx, api, repo.SchemaChange{Table: req.Table, Key: []string{hiddenkey.Column}}); err != nil {
 		return done, nil, err
 	}
-	done, next, err = importer.RunAndCopy(ctx, api, file, req)
+	done, next, err = importer.RunSince(ctx, api, file, req)
 	done.Notes = append(done.Notes, note)
 	return done, next, err
 }

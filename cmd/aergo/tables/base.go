@@ -7,6 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -189,15 +193,30 @@ func (a Commands) chooseBase(ctx context.Context, r repo.API, t *worktree.Tree, 
 	if newest := bases.All[0].Commit; newest != "" {
 		no = "--base " + shortCommit(newest)
 	}
-	command := "aergo import " + ui.Clean(cli.ShellWord(f.name)) + " --table " + ui.Clean(cli.ShellWord(o.Table))
-	if o.DeleteMissing {
-		command += " --delete-missing"
-	}
+	command := "aergo import " + ui.Clean(cli.ShellWord(f.name)) + " --table " + ui.Clean(cli.ShellWord(o.Table)) + o.given
 	if o.MaxRemoved != nil {
 		command += fmt.Sprintf(" --max-removed %d%%", *o.MaxRemoved)
 	}
-	return "", cli.WithHint(fmt.Sprintf("if yes, run %s --base %s; if no, run %[1]s %[3]s; if a job writes the file, add --generated once",
-		command, shortCommit(q.Base), no), q)
+	return "", cli.WithHint(fmt.Sprintf("if yes, run %s --base %s; if no, run %[1]s %[3]s; if a job writes the file, and it is to "+
+		"overwrite people's edits now and in every later import, add --generated once", command, shortCommit(q.Base), no), q)
+}
+
+// repeatOptions returns the command's own options that the user has given, each after a space.
+func repeatOptions(c *cobra.Command, except ...string) (text string) {
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if !f.Changed || slices.Contains(except, f.Name) {
+			return
+		}
+		word := f.Value.String()
+		if f.Value.Type() == "stringSlice" {
+			word = word[1 : len(word)-1] // without its brackets
+		}
+		text += " --" + f.Name
+		if word != f.NoOptDefVal || word == "" {
+			text += "=" + ui.Clean(cli.ShellWord(word))
+		}
+	})
+	return text
 }
 
 func shortCommit(id string) string { return id[:min(len(id), 12)] }
@@ -215,5 +234,6 @@ func importSince(ctx context.Context, r repo.API, f *returningFile, base string,
 			return repo.ImportResult{}, err
 		}
 	}
-	return importer.RunSince(ctx, r, importer.Export{Name: f.name, Data: data, Revision: base}, o.ImportRequest)
+	done, _, err := importer.RunSince(ctx, r, importer.Export{Name: f.name, Data: data, Revision: base}, o.ImportRequest)
+	return done, err
 }

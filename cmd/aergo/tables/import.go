@@ -35,6 +35,7 @@ type importOptions struct {
 	base      string // revision that the file was written from
 	asIs      bool   // the table is its base
 	generated *bool  // nil unless it is given
+	given     string // the other options, as a hint repeats them
 	hasFolder bool   // one of the files is a folder of parts
 
 	objects map[string]*partfolder.Object // the files that are in an object store
@@ -94,7 +95,7 @@ as by aergo add, unless you give --key.`,
 			if c.Flags().Changed("null") {
 				o.Null = &null
 			}
-			o.generated = readGenerated(c)
+			o.generated, o.given = readGenerated(c), repeatOptions(c, "table", "base", "as-is", "generated", "max-removed")
 			o.asIs = o.asIs || o.generated != nil && *o.generated
 			if o.Types, err = parseColumnTypes(types); err != nil {
 				return err

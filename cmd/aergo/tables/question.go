@@ -23,7 +23,7 @@ type baseOptions struct {
 	generated *bool // nil unless it is given
 }
 
-const generatedUsage = "declare, for all clones, that a job writes the file anew, so that it is never outdated"
+const generatedUsage = "declare, for all clones, that a job writes the file anew, and may overwrite people's edits"
 
 func (o *baseOptions) add(c *cobra.Command, req *worktree.Request) {
 	f := c.Flags()

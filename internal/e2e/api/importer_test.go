@@ -46,7 +46,8 @@ func (l ledger) importFile(file string, req imports.Request) (imports.Result, er
 // importWithBase imports CSV text as an edited export of the first commit.
 func (l ledger) importWithBase(file string, req imports.Request) (imports.Result, error) {
 	req.Table, req.Format = "t", "csv"
-	return imports.RunSince(l.t.Context(), l, imports.Export{Name: "t.csv", Data: []byte(file), Revision: l.base}, req)
+	done, _, err := imports.RunSince(l.t.Context(), l, imports.Export{Name: "t.csv", Data: []byte(file), Revision: l.base}, req)
+	return done, err
 }
 
 // withAndWithoutBase runs test twice, importing without a base revision and with one. As long as nobody else

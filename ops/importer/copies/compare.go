@@ -28,6 +28,40 @@ type Verdict struct {
 	Clashes [][]byte
 }
 
+// Decide is [Find] and [Compare] for a working file, over which its user may have saved somebody's copy.
+// So a Saved version is in question too, if the file has edits of its own and takes back most of the rows
+// since, and several. If the user has said that the file is outdated, and no version shows that, their
+// saves count like changes that have arrived.
+func Decide(f File, versions []Version, isOutdated bool) (Verdict, error) {
+	f.asksAboutSaves = true
+	candidates, err := Find(f, func(yield func(Version, error) bool) {
+		slices.Values(versions)(func(v Version) bool { return yield(v, nil) })
+	})
+	if err != nil {
+		return Verdict{}, err
+	}
+	v, err := Compare(f, candidates)
+	if err != nil {
+		return v, err
+	}
+	if !isOutdated || v.Older != nil || v.Newest.ID > 0 || len(versions) == 1 {
+		return v, nil
+	}
+	for i := range versions {
+		versions[i].Standing, versions[i].IsOwn = max(versions[i].Standing, Unlikely), false
+	}
+	versions[1].Standing = HandedOut
+	if v, err = Decide(f, versions, false); v.Older == nil || v.Older.putsBack {
+		return v, err
+	}
+	f.Counters = change.Counters{} // the user may have meant another table, so a sum needs their look
+	r, err := f.merge(*v.Older)
+	if err == nil {
+		v.Unsettled = r.Disputed
+	}
+	return v, err
+}
+
 // Compare merges f against each of the candidates that [Find] has returned.
 func Compare(f File, candidates []Candidate) (Verdict, error) {
 	v := Verdict{Newest: candidates[0]}

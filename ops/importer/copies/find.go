@@ -23,6 +23,11 @@ type File struct {
 	TrustsCounters bool
 	// WasEdited is set if the present version has already taken some edits of the file.
 	WasEdited bool
+	// MayAdopt is set if the file may be a snapshot from elsewhere. Its source adopts corrections one by one,
+	// so that a later one says nothing about those before it.
+	MayAdopt bool
+
+	asksAboutSaves bool // see Decide
 }
 
 // Standing says how likely a file is to come from a version, before anything is known of the file.
@@ -30,7 +35,7 @@ type Standing int
 
 const (
 	// Saved is a version that the user has replaced by a file of their own. Taking that back is an ordinary
-	// edit, unless the file may be outdated anyway.
+	// edit, unless the file may be outdated anyway; see [Decide].
 	Saved Standing = iota
 	// Unlikely is a version that nobody is known to hold. It counts only if the file puts back its values.
 	Unlikely
@@ -73,6 +78,11 @@ type Candidate struct {
 	putsBack     bool // the same for Behind
 }
 
+// isAround reports whether somebody is known to have the version as a file that has not returned yet.
+func (c Candidate) isAround() bool {
+	return c.ID > 0 && (c.isClaimed() || c.Standing == HandedOut && !c.HasReturned)
+}
+
 // maxRowsBehind ends the search at an excluded version that is this far behind. An older one matters only if
 // the change that the file contains has itself been a return to earlier values.
 const maxRowsBehind = 10_000
@@ -110,6 +120,17 @@ func Find(f File, versions iter.Seq2[Version, error]) ([]Candidate, error) {
 			found = append(found, c)
 		case v.HasStamp && v.Standing >= HandedOut, v.Standing == Named:
 			claimed = append(claimed, c)
+		case f.MayAdopt && v.Standing > Saved && !v.IsImport && !slices.ContainsFunc(found, Candidate.isAround):
+			edits, err := f.Edits(v.Step)
+			if err != nil {
+				return nil, err
+			}
+			later := last.Behind.ByKey()
+			inForce := slices.DeleteFunc(slices.Clone(v.Step), func(c format.Change) bool { return overlaps(&c, later[string(c.Tuple)]) })
+			if n := f.countUndone(inForce, inForce.Then(edits).ByKey()); n > 0 && 2*n >= len(v.Step) {
+				c.putsBack, c.putsBackStep = true, true
+				found = append(found, c)
+			}
 		}
 		if isExcluded && len(c.Behind) > maxRowsBehind {
 			break
@@ -154,6 +175,9 @@ func (f File) examine(c, newer *Candidate) (*witness, error) {
 	isPutBack := func(changed format.Change) bool { return f.putsBack(&changed, sinceOlder[string(changed.Tuple)]) }
 	c.putsBack = slices.ContainsFunc(c.Behind, isPutBack)
 	c.putsBackStep = c.putsBack && slices.ContainsFunc(c.Step, isPutBack)
+	if n := f.countUndone(c.Behind, sinceOlder); f.asksAboutSaves && n > 1 && 2*n > len(c.Behind) && len(sinceOlder) > 0 {
+		c.Standing = max(c.Standing, Unlikely)
+	}
 
 	// A change that has been undone since shows nothing: the file may be the one that has made it.
 	behind := c.Behind.ByKey()
@@ -209,6 +233,16 @@ func (f File) putsBack(changed, edit *format.Change) bool {
 		return false
 	}
 	return slices.ContainsFunc(changed.Fields, func(cell format.FieldChange) bool { return change.FieldIn(edit, cell.Name) == nil })
+}
+
+// countUndone counts the changes of which the file has nothing. edits start from the version before them.
+func (f File) countUndone(changes change.List, edits map[string]*format.Change) (n int) {
+	for _, c := range changes {
+		if edit := edits[string(c.Tuple)]; f.putsBack(&c, edit) && (c.Added || !overlaps(&c, edit)) {
+			n++
+		}
+	}
+	return n
 }
 
 func (f File) changesMoreThanCounters(c format.Change) bool {
