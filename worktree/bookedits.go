@@ -16,6 +16,7 @@ import (
 	"aergo/table"
 	"aergo/worktree/book"
 	"aergo/worktree/filename"
+	"aergo/worktree/journal"
 	"aergo/worktree/record"
 	"aergo/worktree/tracking"
 )
@@ -94,6 +95,36 @@ func (cp *comparer) uneditedCopy(ctx context.Context, name string) (*edits, erro
 	}
 	e.book = cp.newBook(sheetTable{name, w, e}, others)
 	return e, e.compareBooks(e.Copy)
+}
+
+// findCommittedForm compares a workbook with the forms of earlier commits, if the user has said that it is
+// outdated. The record has only the forms that aergo has replaced since the last save.
+func (cp *comparer) findCommittedForm(ctx context.Context, name string, e *edits) error {
+	if e.book == nil || e.stated == (statedBase{}) || e.book.SinceCopy.Size() == 0 {
+		return nil
+	}
+	req, isBase := repo.LogRequest{Rev: e.stated.revision, Limit: 1}, e.stated.revision != ""
+	if !isBase {
+		req = repo.LogRequest{Rev: "HEAD", Table: repo.TrackedFilesTable, Merged: true, Limit: 2 * maxEarlierForms}
+	}
+	err := cp.api.SearchLog(ctx, req, func(b repo.Block) error {
+		at, err := cp.api.Resolve(ctx, b.ID.String())
+		if err != nil {
+			return err
+		}
+		return withScratchTree(journal.At(cp.api, at), func(t *Tree) error {
+			if data, err := (sharer{t}).writeShared(ctx, name); data == nil { // the commit may lack the file
+				return err
+			}
+			then, err := t.comparer.uneditedCopy(ctx, name)
+			if err == nil {
+				e.book.Consider(then.book, isBase)
+			}
+			return err
+		})
+	})
+	e.hasNewForm, e.hasOldForm = e.book.Own.Size() > 0, e.book.IsOld
+	return importer.IgnoreNoVersion(err)
 }
 
 // planBook does the work of planForm for a workbook. It prepares the operation that stores in the repository

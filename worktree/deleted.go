@@ -17,7 +17,7 @@ var ErrUnseenColumn = problem.New("files.unseen-column", "others have just added
 // because an older version was saved is not among them.
 func (e *edits) findDeletedColumns(w *record.File) {
 	e.Lacking = e.LackingColumns()
-	if len(e.unseen) > 0 {
+	if len(e.unseen) > 0 || e.stated.revision != "" {
 		e.gained = slices.DeleteFunc(slices.Clone(e.Lacking), func(name string) bool { return !e.hasGained(w, name) })
 	}
 	e.Lacking = slices.DeleteFunc(e.Lacking, e.misses)
@@ -34,7 +34,7 @@ func (e *edits) hasGained(w *record.File, name string) bool {
 func (e *edits) checkDeletedColumns(w *record.File, incoming change.List) error {
 	for _, name := range e.Lacking {
 		isEdit := func(c format.Change) bool { return !c.Removed && change.FieldIn(&c, name) != nil }
-		if e.hasGained(w, name) || slices.ContainsFunc(incoming, isEdit) {
+		if e.hasGained(w, name) || slices.ContainsFunc(slices.Concat(incoming, e.predated), isEdit) {
 			return fmt.Errorf("the file lacks column %s, but %w", name, ErrUnseenColumn)
 		}
 	}

@@ -42,9 +42,11 @@ type edits struct {
 	withheld    change.List  // the writes by aergo to these cells
 
 	stated        statedBase
-	isDated       bool     // the file is known to come from an older version
-	missed        int      // the number of recorded steps after that version
-	missedAuthors []string // whose changes these have brought
+	stampedAt     string      // the commit that the stamp of an export or a download names
+	isDated       bool        // the file is known to come from an older version
+	missed        int         // the number of recorded steps after that version
+	missedAuthors []string    // whose changes these have brought
+	predated      change.List // the changes that the file may predate, also in the columns that it lacks
 	// question is set if the user must say which version the file comes from. The fields above then treat it
 	// as the present one, and agreed are those of Changes that count whatever the answer is.
 	question *copies.Question
@@ -122,11 +124,12 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 	if importer.IsGenerated(e.Table.Schema) && e.stated == (statedBase{}) {
 		e.stated.answer = copies.After
 	}
-	isNewest, view := e.stated.answer == copies.After, *w
-	if isNewest {
-		view.Was = nil
+	isNewest := e.stated.answer == copies.After
+	view, err := cp.recordAsStated(ctx, *w, e.stated)
+	if err != nil {
+		return nil, err
 	}
-	readErr := e.findEdits(&view, r, data, asIs)
+	readErr := e.findEdits(view, r, data, asIs)
 	lacksSheet := e.isSheetGone(data, readErr)
 	if readErr == nil {
 		readErr = cp.openBook(ctx, name, e)
@@ -151,14 +154,17 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 		e.findDeletedColumns(w)
 		return e, nil
 	}
-	var err error
 	if e.Deleted, err = cp.record.LoadChanges(w.Deleted, &e.Edits); err != nil {
 		return nil, err
 	}
 	if err := cp.findAncestor(ctx, w, e); err != nil {
 		return nil, err
 	}
-	e.findDeletedColumns(w)
+	if e.stated.revision == "" && e.stampedAt != "" && e.isDated { // the stamp tells the columns and the form too
+		e = &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, stated: statedBase{e.stated.answer, e.stampedAt}}
+		return cp.compareWithCopy(ctx, name, e, data, asIs, mayBeOld)
+	}
+	e.findDeletedColumns(view)
 	if isNewest {
 		return e, nil
 	}
@@ -166,6 +172,9 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 		return nil, err
 	}
 	e.askAboutColumns()
+	if err := cp.findCommittedForm(ctx, name, e); err != nil {
+		return nil, err
+	}
 	return e, cp.askAboutErased(ctx, w, e)
 }
 

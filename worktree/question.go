@@ -24,12 +24,8 @@ func (e *edits) askAboutColumns() {
 		return
 	}
 	parts := lists.Map(slices.Sorted(maps.Values(e.dropped)), func(name string) string { return "the dropped column " + name })
-	for _, name := range slices.Sorted(maps.Values(e.WasCalled)) {
-		parts = append(parts, "the former heading "+name)
-	}
-	for _, field := range e.frame.unseen {
-		parts = append(parts, "an earlier "+field)
-	}
+	headings := lists.Map(slices.Sorted(maps.Values(e.WasCalled)), func(name string) string { return "the former heading " + name })
+	parts = slices.Concat(parts, headings, lists.Map(e.frame.unseen, func(field string) string { return "an earlier " + field }))
 	if e.hasOldForm && !e.File.Reading.IsText() { // a spreadsheet may save CSV in its own way each time
 		parts = append(parts, "earlier contents outside its rows")
 	}

@@ -334,9 +334,10 @@ type planSaver struct {
 
 // stateOf returns all that the record says about a file.
 func (s *planSaver) stateOf(name string) string {
-	states := lists.Map(s.tree.record.WithOtherTables(filename.Path(name)), func(n string) *record.File { return s.tree.record.Files[n] })
+	r := s.tree.record
+	states := lists.Map(r.WithOtherTables(filename.Path(name)), func(other string) *record.File { return r.Files[other] })
 	text, _ := json.Marshal(states) // cannot fail for plain data
-	return fmt.Sprint(string(text), s.tree.record.Claims[filename.Path(name)])
+	return fmt.Sprint(string(text), r.Claims[filename.Path(name)])
 }
 
 // save is called after a file is planned, with the earlier result of stateOf.
@@ -433,11 +434,8 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 // operation.
 func (out *StageResult) addSummary(done repo.PendingSummary) {
 	out.Counters = slices.DeleteFunc(slices.Clone(done.Counters), func(c table.Tally) bool { return c.Table != out.Table })
-	for _, g := range shape.OfPendingSummary(done).Grown {
-		if g.Table == out.Table {
-			out.Grown = append(out.Grown, g)
-		}
-	}
+	isOthers := func(g shape.WidenedColumn) bool { return g.Table != out.Table }
+	out.Grown = append(out.Grown, slices.DeleteFunc(shape.OfPendingSummary(done).Grown, isOthers)...)
 }
 
 // plan fills in p, which describes how the edits of a working file will become transactions. It changes no
@@ -554,7 +552,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return t.planAgreed(ctx, p, e, req)
 	case e.saved && w.WasCounted: // a save without a difference ends the doubt about it, if the user has answered
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
-		len(e.Lacking)+len(e.WasCalled)+len(e.Damage()) == 0 && !e.hasNewLayout(p.Path) && !e.hasNewResults():
+		len(e.Lacking)+len(e.gained)+len(e.WasCalled)+len(e.Damage()) == 0 && !e.hasNewLayout(p.Path) && !e.hasNewResults():
 		w.ClearDisputes()
 		err := errors.Join(t.forms.planForm(ctx, p, e, req), t.forms.planLayout(ctx, p, e, req))
 		p.sharesBytes = p.hasNewBytes(e, req)
@@ -574,6 +572,9 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	if err != nil {
 		return err
 	}
+	if e.saved && e.stated.answer != copies.After { // recording the save forgets it
+		w.Answer = e.stated.answer
+	}
 	if err := e.checkDeletedColumns(w, m.ForFile); err != nil && !req.AsIs {
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
@@ -585,9 +586,6 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	unreported := !w.Disputed.Covers(slices.DeleteFunc(slices.Clone(m.Disputed), w.WasReported))
 	if err := p.recordDisputes(e, m.Disputed); err != nil {
 		return err
-	}
-	if e.isDated && len(m.Disputed) > 0 {
-		w.Answer = e.stated.answer
 	}
 	switch {
 	case req.forgetsRows:

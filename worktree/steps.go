@@ -24,7 +24,9 @@ func (e *edits) origin() docversion.Origin { return docversion.ReadOrigin(e.Late
 // recordSave records in w that the user has saved the file with the edits e.
 func (e *edits) recordSave(r *record.Record, w *record.File) error {
 	w.Missed = e.missedAuthors
-	save := record.Step{Changes: e.typed, From: e.version(), Origin: e.origin(), Local: true, IsDeliberate: true}
+	rows := e.typed.ByKey() // a file that lacks a new row lacks its results too
+	results := e.Results.Where(func(c *format.Change, _ *format.FieldChange) bool { return cmp.Or(rows[string(c.Tuple)], c).Added })
+	save := record.Step{Changes: e.typed.Then(results), From: e.version(), Origin: e.origin(), Local: true, IsDeliberate: true}
 	return r.AddSave(w, &e.Edits, save, e.missed)
 }
 

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 
+	"aergo/format"
 	"aergo/format/docversion"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -23,6 +23,21 @@ import (
 type statedBase struct {
 	answer   copies.Answer
 	revision string
+}
+
+// recordAsStated returns w with the columns that were added or renamed since the stated version.
+func (cp *comparer) recordAsStated(ctx context.Context, w record.File, stated statedBase) (*record.File, error) {
+	if stated.answer == copies.After {
+		w.Was = nil
+	}
+	if stated.revision == "" {
+		return &w, nil
+	}
+	then, err := cp.api.Schema(ctx, w.Table, stated.revision)
+	w.Was = change.NamesIn(then.Copy())
+	maps.DeleteFunc(w.Was, func(field, _ string) bool { return w.Columns[field] == "" })
+	w.Gained = slices.DeleteFunc(sortedPaths(w.Columns), func(field string) bool { return w.Was[field] != "" })
+	return &w, importer.IgnoreAbsentTable(err)
 }
 
 // savedFile is a working file that the user has saved. It presents the file to package copies.
@@ -52,7 +67,7 @@ func (cp *comparer) findAncestor(ctx context.Context, w *record.File, e *edits) 
 	e.sincePresent = ahead.Inverse().Then(e.Changes)
 	e.typed, e.agreed = f.sincePresent, e.Changes
 	isIdle := len(e.typed) == 0 && w.MayHideCount()
-	e.saved = len(e.typed) > 0 || isIdle && e.stated != statedBase{}
+	e.saved = len(e.typed) > 0 || e.stated != statedBase{} && (isIdle || len(e.LackingColumns()) > 0)
 	if !e.saved && !isIdle || e.stated.answer == copies.After {
 		return nil
 	}
@@ -65,19 +80,12 @@ func (cp *comparer) findAncestor(ctx context.Context, w *record.File, e *edits) 
 		TrustsCounters: !isIdle && !e.lacksVersion(), WasEdited: w.Agreed != "",
 	}
 	if e.stated.revision != "" {
-		return f.descendFrom(copies.Candidate{Version: copies.Version{ID: 1}, Behind: f.steps[0].Changes}, copies.Verdict{})
+		return f.descendFrom(copies.Candidate{Version: copies.Version{ID: 1}, Behind: f.shownIn(f.steps[0])}, copies.Verdict{})
 	}
-	candidates, err := copies.Find(file, f.versions(w))
+	e.stated.answer = cmp.Or(e.stated.answer, w.Answer)
+	verdict, err := copies.Decide(file, f.versions(w), e.stated.answer != "")
 	if err != nil {
 		return err
-	}
-	verdict, err := copies.Compare(file, candidates)
-	if err != nil {
-		return err
-	}
-
-	if verdict.Older != nil {
-		e.stated.answer = cmp.Or(e.stated.answer, w.Answer)
 	}
 	switch {
 	case verdict.Older == nil:
@@ -101,15 +109,18 @@ func (cp *comparer) loadPast(ctx context.Context, w *record.File, f *savedFile) 
 		return err
 	}
 	lineKeys{}.follow(f.steps)
-	for i := range f.steps {
-		f.steps[i].Changes = f.WithoutResults(f.File.Within(f.steps[i].Changes))
-	}
 
 	origin := f.origin()
 	if origin.Part != "" || f.knowsOrigin(origin) || !importer.IsStampOf(ctx, cp.api, origin, f.Table) {
 		return nil
 	}
+	f.stampedAt = origin.Commit
 	return importer.IgnoreNoVersion(cp.loadStepFrom(ctx, f, origin.Commit)) // the stamp may be of another repository
+}
+
+// shownIn returns the changes of a step that the file can show.
+func (f *savedFile) shownIn(s record.Step) change.List {
+	return f.WithoutResults(f.File.Within(s.Changes))
 }
 
 // knowsOrigin reports whether a version of the working file has had that origin. Saving keeps it, so it then
@@ -129,7 +140,6 @@ func (cp *comparer) loadStepFrom(ctx context.Context, f *savedFile, revision str
 		return err
 	}
 	s := record.Step{Changes: f.File.Keyed(since.Changes).Then(unwritten.Inverse()).Then(f.ahead)}
-	s.Changes = f.WithoutResults(f.File.Within(s.Changes))
 	if s.Authors, _, err = importer.AuthorsSince(ctx, cp.api, f.Table.Name, revision, ""); err != nil {
 		return err
 	}
@@ -137,8 +147,8 @@ func (cp *comparer) loadStepFrom(ctx context.Context, f *savedFile, revision str
 	return nil
 }
 
-// versions yields the present version of the file, and the one before each step.
-func (f *savedFile) versions(w *record.File) iter.Seq2[copies.Version, error] {
+// versions returns the present version of the file, and the one before each step.
+func (f *savedFile) versions(w *record.File) []copies.Version {
 	version, origin := w.FirstVersion(f.version()), f.origin()
 	if !f.knowsOrigin(origin) {
 		origin = docversion.Origin{}
@@ -152,11 +162,11 @@ func (f *savedFile) versions(w *record.File) iter.Seq2[copies.Version, error] {
 	isStampFound := !f.isForeign && hasStamp(docversion.Read(f.Copy.Data), docversion.ReadOrigin(f.Copy.Data))
 	all[0].HasStamp = isStampFound
 	for i, s := range f.steps {
-		v := copies.Version{ID: i + 1, Step: s.Changes, HasStamp: hasStamp(s.From, s.Origin)}
+		v := copies.Version{ID: i + 1, Step: f.shownIn(s), HasStamp: hasStamp(s.From, s.Origin)}
 		v.IsOwn, v.IsPartial = s.Local || s.IsBlind, s.IsBlind || s.IsCut
 		switch {
 		case f.isForeign: // an unedited export may be meant to bring its rows back
-			v.Standing, v.IsOwn, v.HasStamp = copies.HandedOut, true, len(s.Changes.Then(f.sincePresent)) > 0
+			v.Standing, v.IsOwn, v.HasStamp = copies.HandedOut, true, len(v.Step.Then(f.sincePresent)) > 0
 		case v.HasStamp && !isStampFound, i < len(w.Since) && !s.Local:
 			v.Standing = copies.HandedOut
 		case s.IsDeliberate:
@@ -166,13 +176,7 @@ func (f *savedFile) versions(w *record.File) iter.Seq2[copies.Version, error] {
 		}
 		all, isStampFound = append(all, v), isStampFound || v.HasStamp
 	}
-	return func(yield func(copies.Version, error) bool) {
-		for _, v := range all {
-			if !yield(v, nil) {
-				return
-			}
-		}
-	}
+	return all
 }
 
 // pairAs returns the edits with the rows of a file without a key paired as in an older version, which lacks
@@ -205,6 +209,14 @@ func (e *edits) lacksVersion() bool {
 
 // descendFrom makes f the edits of a file that started from the version c.
 func (f *savedFile) descendFrom(c copies.Candidate, verdict copies.Verdict) error {
+	for i, s := range f.steps { // a file that lacks a column shows nothing of a step that has only filled it
+		replaced := s.Changes.Where(func(_ *format.Change, cell *format.FieldChange) bool { return cell.Before != nil })
+		isOrdinary := c.ID == 0 && f.stated.answer == "" && len(s.Changes) <= 1 // as in [copies.Decide]
+		if i >= c.ID && (isOrdinary || len(f.shownIn(s))+len(replaced) > 0) {
+			break
+		}
+		f.predated = append(f.predated, s.Changes.Where(func(c *format.Change, _ *format.FieldChange) bool { return !c.Added })...)
+	}
 	if c.ID == 0 {
 		return nil
 	}

@@ -15,6 +15,7 @@ package book
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -37,6 +38,7 @@ type Edits struct {
 	main     Sheet
 	others   []Sheet
 
+	now       workbook.Form
 	Own       Change // the changes since the version that the file descends from
 	SinceCopy Change
 	IsOld     bool // the file was saved with a form that aergo has replaced
@@ -64,12 +66,20 @@ type Change struct {
 // Size returns the number of changes.
 func (c *Change) Size() int { return len(c.Details) + len(c.OtherChanges) }
 
-// explainsBetter reports whether the user's edits more likely started from the earlier of two stored forms of
-// a workbook. c compares the file with the earlier form, and the argument later compares it with the later
-// form. The comparison with fewer changes wins. In a tie, c wins if the file has a change at an address where
-// the two forms differ. Nothing then shows that the user has seen the later form's text at that address, so
-// the user's text should conflict with it.
+// countCells returns the number of cells with another content.
+func (c *Change) countCells() int {
+	return len(slices.DeleteFunc(c.Details.Addresses(), func(a workbook.Address) bool { return a.Aspect != workbook.Content }))
+}
+
+// explainsBetter reports whether the user's edits more likely started from the earlier of two forms of a
+// workbook. c compares the file with the earlier form, and later with the later one. The comparison with
+// fewer changed cells wins, since a mere save can change the same sizes and formats in two copies. Then the
+// one with fewer changes does. In a tie, c wins if the file has a change at an address where the two forms
+// differ. Nothing then shows that the user has seen the later text, so theirs should conflict with it.
 func (c *Change) explainsBetter(later *Change) bool {
+	if cells, others := c.countCells(), later.countCells(); cells != others {
+		return cells < others
+	}
 	if !c.Now.IsComparable(c.before) && c.Now.IsComparable(later.before) { // c, from another program, ignores formats
 		return false
 	}
@@ -119,13 +129,12 @@ func readBook(main importer.File, others []Sheet) (form.Book, error) {
 
 // Compare finds how a workbook has changed, apart from the values of its tables. The argument then is
 // the earlier version of the file to compare with.
-func (b *Edits) Compare(then importer.File) error {
+func (b *Edits) Compare(then importer.File) (err error) {
 	w := b.main.State
-	now, err := b.Latest().Strip()
-	if err != nil {
+	if b.now, err = b.Latest().Strip(); err != nil {
 		return err
 	}
-	before := now
+	before := b.now
 	if !slices.Equal(then.Data, b.main.Latest().Data) || then.Reading.Below != b.main.Latest().Reading.Below {
 		all, err := readBook(then, b.others)
 		if err == nil {
@@ -136,14 +145,14 @@ func (b *Edits) Compare(then importer.File) error {
 		}
 	}
 
-	current := newChange(record.EarlierForm{Book: w.Form.Book, Shared: w.Form.Shared}, before.Snapshot(w.Form.Outline), &now)
+	current := newChange(record.EarlierForm{Book: w.Form.Book, Shared: w.Form.Shared}, before.Snapshot(w.Form.Outline), &b.now)
 	b.Own, b.SinceCopy, b.IsOld = current, current, false
 	version, newest := docversion.Read(b.main.Latest().Data), docversion.Read(then.Data)
 	if version == newest && slices.ContainsFunc(w.Form.Earlier, func(f record.EarlierForm) bool { return f.Version == version }) {
 		version = "" // colleagues' saves keep the stamp
 	}
 	if b.main.File.Rows != nil && (version == "" || version != newest) {
-		return b.findEarlierForm(w, &now, version)
+		return b.findEarlierForm(w, version)
 	}
 	return nil
 }
@@ -151,7 +160,7 @@ func (b *Edits) Compare(then importer.File) error {
 // findEarlierForm finds the earlier version of the workbook's form from which the user's edits started. The
 // version identifier in the saved workbook names that form. If the identifier is unknown, findEarlierForm
 // picks the form from which the file differs least.
-func (b *Edits) findEarlierForm(w *record.File, now *workbook.Form, version string) error {
+func (b *Edits) findEarlierForm(w *record.File, version string) error {
 	candidates := w.Form.Earlier
 	if i := slices.IndexFunc(candidates, func(f record.EarlierForm) bool { return f.Version == version }); i >= 0 && version != "" {
 		candidates = candidates[i : i+1]
@@ -168,12 +177,37 @@ func (b *Edits) findEarlierForm(w *record.File, now *workbook.Form, version stri
 		if err != nil {
 			return err
 		}
-		c := newChange(f, &before, now)
-		if version != "" && f.Version == version || c.explainsBetter(&b.Own) {
-			b.Own, b.IsOld = c, true
-		}
+		b.consider(f, &before, version != "" && f.Version == version)
 	}
 	return nil
+}
+
+// Consider takes the form of then, an unedited workbook, for the one from which the user's edits started,
+// if isBase is set or if it explains the file better. Call Compare first.
+func (b *Edits) Consider(then *Edits, isBase bool) {
+	f, present := then.Own.EarlierForm, b.SinceCopy
+	isPresent := f.Shared == present.Shared && maps.Equal(f.Details, present.Book.Details)
+	if isPresent && isBase {
+		b.Own, b.IsOld = present, false
+	} else if !isPresent && slices.Equal(f.Tables, present.Tables) {
+		b.consider(f, then.Own.before, isBase)
+	}
+}
+
+func (b *Edits) consider(f record.EarlierForm, before *workbook.Snapshot, isBase bool) {
+	c, present := newChange(f, before, &b.now), &b.SinceCopy
+	if !isBase && !c.explainsBetter(&b.Own) {
+		return
+	}
+	// What the present form has changed alike is no edit, as when one program has saved both.
+	if step := present.before.StepSince(present.Now); step.IsJoinable && len(step.Parts) == 0 {
+		theirs := present.before.OtherChanges(before)
+		isAlike := func(what string) bool {
+			return slices.Contains(theirs, what) && !slices.Contains(present.OtherChanges, what)
+		}
+		c.OtherChanges = slices.DeleteFunc(c.OtherChanges, isAlike)
+	}
+	b.Own, b.IsOld = c, true
 }
 
 // DescribeLoss returns a note if the program that has saved the file has left out parts that it cannot know.

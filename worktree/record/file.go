@@ -23,7 +23,7 @@ type File struct {
 	Passed []string `json:"passed,omitempty"`
 	// Agreed names the stored list of the edits that were staged while the others were in question.
 	Agreed string `json:"agreed,omitempty"`
-	// Answer is the user's answer to the question about the last save, if a conflict has stopped its staging.
+	// Answer is the user's answer to the question about the last save, if a refusal has stopped its staging.
 	Answer copies.Answer `json:"answer,omitempty"`
 	// Missed are the authors of the changes that the last save lacked, until the file gets these again.
 	Missed []string `json:"missed,omitempty"`

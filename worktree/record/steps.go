@@ -159,7 +159,11 @@ func (r *Record) AddSave(w *File, e *importer.Edits, save Step, missed int) erro
 	save.Changes = agreed.Then(save.Changes)
 	w.Since, w.Passed = nil, w.Passed[max(missed-len(w.Since), 0):]
 	w.Agreed, w.Answer, w.WasCounted = "", "", false
-	return r.AddPassed(w, e.Table.Schema, slices.Insert(steps, 0, save)...)
+	schema := e.Table.Schema.Copy()
+	for _, name := range e.Fresh {
+		schema.Columns = append(schema.Columns, table.Column{Name: name, ID: e.Table.Schema.NewID(name)})
+	}
+	return r.AddPassed(w, schema, slices.Insert(steps, 0, save)...)
 }
 
 // AddPassed puts steps, newest first, at the front of w.Passed.
