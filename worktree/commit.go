@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/importer/copies"
 	"aergo/repo"
@@ -125,13 +126,8 @@ func (t *Tree) StageEdited(ctx context.Context, tables []string, req Request) ([
 	if err != nil {
 		return nil, err
 	}
-	var names []string
-	for i := range edited {
-		if edited[i].IsUsable() && (len(tables) == 0 || slices.Contains(tables, edited[i].Table)) {
-			names = append(names, edited[i].Path)
-		}
-	}
-	return t.Stage(ctx, names, req)
+	isLeftOut := func(e FileStatus) bool { return !e.IsUsable() || len(tables) > 0 && !slices.Contains(tables, e.Table) }
+	return t.Stage(ctx, lists.Map(slices.DeleteFunc(edited, isLeftOut), func(e FileStatus) string { return e.Path }), req)
 }
 
 // stageEach is like StageEdited, but stages each file by itself, and reports its fault.

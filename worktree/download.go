@@ -11,6 +11,7 @@ import (
 	"aergo/format/docversion"
 	"aergo/format/form"
 	"aergo/format/xlsx"
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
@@ -68,9 +69,8 @@ func Download(ctx context.Context, api repo.API, tableName string, at branch.Blo
 			return err
 		}
 		file = File{Name: filepath.Base(name)}
-		for _, id := range t.record.TablesOf(t.record.WithOtherTables(name)) {
-			file.Tables = append(file.Tables, journal.PresentName(ctx, then, id))
-		}
+		ids := t.record.TablesOf(t.record.WithOtherTables(name))
+		file.Tables = lists.Map(ids, func(id string) string { return journal.PresentName(ctx, then, id) })
 		if file.Data, err = t.disk.Read(name); err != nil {
 			return err
 		}

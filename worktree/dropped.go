@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -73,10 +74,7 @@ func (cp *comparer) droppedTable(name string) *DroppedError {
 // listRestored returns the columns that the file and its table have, and the copy lacks. The file may have
 // kept them over a drop that a colleague has undone since.
 func (e *edits) listRestored() (columns []string) {
-	inCopy := map[string]bool{}
-	for _, k := range e.Copy.Rows.Columns() {
-		inCopy[k.Name] = true
-	}
+	inCopy := lists.Set(e.Copy.Rows.Columns(), func(k format.Column) string { return k.Name })
 	for _, k := range e.File.Rows.Columns() {
 		if e.File.Names[k.Name] == k.Name && !inCopy[k.Name] && !slices.Contains(e.Fresh, k.Name) {
 			columns = append(columns, k.Name)

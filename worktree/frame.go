@@ -41,12 +41,10 @@ func (e *edits) compareFrames(name string, w *record.File) {
 	if f.after == nil {
 		return
 	}
-	f.before, f.unseen = e.Copy.Frame(), nil
-	for _, field := range frame.Changed(f.before, f.after) {
-		if slices.Contains(w.Layout.Earlier[field], contents.Name(f.after[field])) {
-			f.unseen = append(f.unseen, field)
-		}
-	}
+	f.before = e.Copy.Frame()
+	f.unseen = slices.DeleteFunc(frame.Changed(f.before, f.after), func(field string) bool {
+		return !slices.Contains(w.Layout.Earlier[field], contents.Name(f.after[field]))
+	})
 }
 
 // isChanged reports whether the text around the file's rows (its frame) differs from that in aergo's stored

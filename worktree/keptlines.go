@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/ops/importer/copies"
@@ -43,10 +44,7 @@ func findOldLines(e *edits, copied string, wrote change.List) *oldLines {
 		return nil
 	}
 	old := &oldLines{copied: copied, removed: placeRows(e.Copy, wrote), wrote: wrote}
-	isRemoved := map[string]bool{}
-	for _, r := range old.removed {
-		isRemoved[r.cells] = true
-	}
+	isRemoved := lists.Set(old.removed, func(r placedRow) string { return r.cells })
 	if !slices.ContainsFunc(wrote, func(c format.Change) bool { return c.Added && isRemoved[copies.CellsOf(c)] }) {
 		return nil
 	}

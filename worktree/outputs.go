@@ -49,11 +49,10 @@ func (o Outputs) Inspect(ctx context.Context, absolute, part, tableName string) 
 	if err != nil {
 		return d, err
 	}
-	for _, s := range all {
-		if w := t.record.StateOf(s.Path); w != nil && isIt(s.Path) {
-			d.IsEdited = d.IsEdited || s.IsEdited() || len(s.Disputed) > 0 || !s.IsUsable() || !t.disk.HasSum(s.Path, w.Copy)
-		}
-	}
+	d.IsEdited = slices.ContainsFunc(all, func(s FileStatus) bool {
+		w := t.record.StateOf(s.Path)
+		return w != nil && isIt(s.Path) && (s.IsEdited() || len(s.Disputed) > 0 || !s.IsUsable() || !t.disk.HasSum(s.Path, w.Copy))
+	})
 	return d, nil
 }
 

@@ -288,7 +288,7 @@ func (pf *plainFiles) planTracking(ctx context.Context, p *plainPlan, plain map[
 	old, copied := pf.findRenamed(plain, data)
 	if old != "" {
 		p.Table, p.RenamedFrom = plain[old], old
-		track(trackingDel(old))
+		track(importer.TrackingDel(old))
 		return copied, nil
 	}
 

@@ -90,7 +90,7 @@ func (sv *saver) areEditsRebuilt(ctx context.Context, name string, p *plan) bool
 		return false
 	}
 
-	data, err := sv.drafts.RebuildRows(ctx, name, p.Table, l, tuples)
+	data, err := sv.drafts.Rebuild(ctx, name, p.Table, l, tuples...)
 	for line := range bytes.Lines(data) {
 		isWhole := bytes.HasSuffix(line, []byte("\n")) && bytes.Count(line, []byte(`"`))%2 == 0
 		if !isWhole || !bytes.HasPrefix(e.File.Data, line) && !bytes.Contains(e.File.Data, append([]byte("\n"), line...)) {

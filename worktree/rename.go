@@ -1,9 +1,9 @@
 package worktree
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"aergo/ops/importer"
@@ -50,9 +50,8 @@ func (fd *finder) detectRenames(ctx context.Context) error {
 			continue // status names the candidates as new files
 		}
 		w := fd.record.Move(name, matches[0])
-		if w.RenamedFrom == "" {
-			w.RenamedFrom = name
-		} else if w.RenamedFrom == matches[0] {
+		w.RenamedFrom = cmp.Or(w.RenamedFrom, name)
+		if w.RenamedFrom == matches[0] {
 			w.RenamedFrom = ""
 		}
 	}
@@ -120,7 +119,7 @@ func (t *Tree) planRename(ctx context.Context, p *plan) error {
 		}
 		put.Fields = append(put.Fields, value.Field{Name: string(name), Enc: whole})
 	}
-	p.transactions = append([][]table.Spec{{trackingDel(old), put}}, p.transactions...)
+	p.transactions = append([][]table.Spec{{importer.TrackingDel(old), put}}, p.transactions...)
 	p.RenamedFrom = old
 	p.Transactions++
 	return nil
@@ -169,15 +168,11 @@ func (fd *finder) findNewName(tracked map[string]string, old string) string {
 	if tracked[old] != "" || !fd.record.IsMovable(old) {
 		return ""
 	}
-	same := maps.Clone(tracked)
-	maps.DeleteFunc(same, func(name, tableName string) bool {
-		return tableName != fd.record.Files[old].Table || fd.record.Files[name] != nil || filename.Format(name) != filename.Format(old) ||
+	same := slices.DeleteFunc(sortedPaths(tracked), func(name string) bool {
+		return tracked[name] != fd.record.Files[old].Table || fd.record.Files[name] != nil || filename.Format(name) != filename.Format(old) ||
 			!fd.record.IsMovable(name) || fd.owner.CheckPath(name) != nil
 	})
-	if len(same) == 0 {
-		return ""
-	}
-	return sortedPaths(same)[0]
+	return cmp.Or(same...)
 }
 
 // RestoreName undoes a local rename of a working file whose former path is absolute, by writing the file
@@ -194,19 +189,13 @@ func (t *Tree) RestoreName(ctx context.Context, absolute string) (restored bool,
 		}
 		for _, name := range t.record.Names() {
 			if t.record.Files[name].RenamedFrom == old && t.disk.IsMissing(old) {
-				restored = true
-				return t.restoreName(ctx, name)
+				w := t.record.Move(name, old)
+				restored, w.RenamedFrom = true, ""
+				_, err := t.newWriter(Cause{}).write(ctx, old, w.Table)
+				return err
 			}
 		}
 		return nil
 	})
 	return restored, err
-}
-
-func (t *Tree) restoreName(ctx context.Context, name string) error {
-	old := t.record.Files[name].RenamedFrom
-	w := t.record.Move(name, old)
-	w.RenamedFrom = ""
-	_, err := t.newWriter(Cause{}).write(ctx, old, w.Table)
-	return err
 }

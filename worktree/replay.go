@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/table"
 	"aergo/worktree/contents"
@@ -180,7 +181,7 @@ func (r *Replay) prepare(ctx context.Context, v Version, req Request) (isDone bo
 
 // Untrack stops tracking a file in all clones, and leaves its table as it is.
 func (r *Replay) Untrack(ctx context.Context, name string) error {
-	if _, err := r.tree.api.Apply(ctx, record.AddOperation, [][]table.Spec{{trackingDel(name)}}); err != nil {
+	if _, err := r.tree.api.Apply(ctx, record.AddOperation, [][]table.Spec{{importer.TrackingDel(name)}}); err != nil {
 		return err
 	}
 	r.discard(name)

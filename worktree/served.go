@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/worktree/filename"
 )
 
@@ -53,10 +54,6 @@ func (t *Tree) ApplyErasures(ctx context.Context) (left []string, err error) {
 	if t.IsOff() {
 		left = sortedPaths(t.record.AllFiles())
 	}
-	for _, w := range written {
-		if w.Left != nil {
-			left = append(left, w.Path)
-		}
-	}
-	return left, err
+	written = slices.DeleteFunc(written, func(w WriteResult) bool { return w.Left == nil })
+	return append(left, lists.Map(written, func(w WriteResult) string { return w.Path })...), err
 }

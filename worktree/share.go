@@ -11,6 +11,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/worktree/filename"
@@ -231,13 +232,9 @@ func (s sharer) hasOnlyNewValues(ctx context.Context, path string) bool {
 }
 
 // sheetsOf returns the sheets that the tables of a working file have in data, a version of it.
-func (s sharer) sheetsOf(ctx context.Context, path string, data []byte) (sheets []string) {
-	for _, name := range s.record.WithOtherTables(path) {
-		if sheet := s.sheetOf(ctx, s.record.Files[name], data); sheet != anySheet {
-			sheets = append(sheets, sheet)
-		}
-	}
-	return sheets
+func (s sharer) sheetsOf(ctx context.Context, path string, data []byte) []string {
+	sheets := lists.Map(s.record.WithOtherTables(path), func(name string) string { return s.sheetOf(ctx, s.record.Files[name], data) })
+	return slices.DeleteFunc(sheets, func(sheet string) bool { return sheet == anySheet })
 }
 
 func (s sharer) sheetOf(ctx context.Context, w *record.File, data []byte) string {
@@ -251,12 +248,8 @@ func (s sharer) sheetOf(ctx context.Context, w *record.File, data []byte) string
 
 // chosenSheets returns the sheets that a request names, or finds for a new file.
 func (s sharer) chosenSheets(ctx context.Context, path, tableName string, req Request) ([]string, error) {
-	sheets := slices.Clone(s.Sharing.Sheets)
-	for _, r := range append([]Request{req}, req.MoreSheets...) {
-		if sheet := r.readingOf(path).Sheet; sheet != "" {
-			sheets = append(sheets, sheet)
-		}
-	}
+	named := lists.Map(append([]Request{req}, req.MoreSheets...), func(r Request) string { return r.readingOf(path).Sheet })
+	sheets := slices.Concat(s.Sharing.Sheets, slices.DeleteFunc(named, func(sheet string) bool { return sheet == anySheet }))
 	if s.record.Files[path] != nil {
 		return sheets, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"aergo/format"
 	"aergo/format/formats"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/worktree/filename"
 	"aergo/worktree/record"
@@ -55,9 +56,7 @@ func (t *Tree) stageTables(ctx context.Context, names []string, req Request) ([]
 		if err != nil {
 			return nil, err
 		}
-		for _, other := range others {
-			all = append(all, other.name)
-		}
+		all = append(all, lists.Map(others, func(other sheetTable) string { return other.name })...)
 	}
 	return t.stage(ctx, withoutRepeats(all), req)
 }

@@ -233,12 +233,9 @@ var ErrTrackedByAll = problem.New("files.shared-tie", "the file is tracked in ev
 // owns it, because it was added before aergo wrote such markers. Such edits are checked against the table, so
 // it is best to pull before adding them.
 func (t *Tree) hasUnclaimedEdits() bool {
-	for name := range t.Touched() {
-		if t.record.Claims[name] == (record.Claim{}) && t.owner.NeedsMarker(name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(sortedPaths(t.Touched()), func(name string) bool {
+		return t.record.Claims[name] == record.Claim{} && t.owner.NeedsMarker(name)
+	})
 }
 
 // checkUncounted is called before a clone first claims a file that was added by a release without ownership

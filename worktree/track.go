@@ -16,7 +16,6 @@ import (
 	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/repo"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
@@ -208,19 +207,13 @@ func (out *StageResult) noteSheets(file importedFile, namedSheet string) {
 // untrackMoved stops tracking a missing working file if the file out.Path now holds the same table, which
 // means that the file was moved.
 func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
-	var sharers []string
-	for name, tableName := range out.tracked {
-		if tableName == out.Table {
-			sharers = append(sharers, name)
-		}
-	}
-	slices.Sort(sharers)
+	sharers := slices.DeleteFunc(sortedPaths(out.tracked), func(name string) bool { return out.tracked[name] != out.Table })
 	for _, name := range sharers {
 		if name == out.Path || filename.IsOtherTable(name) || t.record.Files[name] == nil || !t.disk.IsMissing(name) {
 			continue
 		}
 		if !filename.IsExternal(name) {
-			if _, err := t.api.Apply(ctx, record.AddOperation, [][]table.Spec{{trackingDel(name)}}); err != nil {
+			if _, err := t.api.Apply(ctx, record.AddOperation, [][]table.Spec{{importer.TrackingDel(name)}}); err != nil {
 				return err
 			}
 		}
@@ -228,9 +221,4 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 		out.Notes = append(out.Notes, fmt.Sprintf("%s now holds table %s, replacing %s, which no longer exists", out.Path, out.Table, name))
 	}
 	return nil
-}
-
-// trackingDel returns the operation that deletes a file's row of the table of tracked files.
-func trackingDel(name string) table.Spec {
-	return table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}}
 }

@@ -14,7 +14,7 @@ import (
 // number that the test names when your change has lowered the count, and never raise it.
 const (
 	// New work on files gets a type of its own.
-	treeMethods = 104
+	treeMethods = 103
 
 	// Commits are made in one edition. Only code that reads or copies stored blocks asks for another's rules.
 	editionQuestions = 29

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/importer/change"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
@@ -243,10 +244,8 @@ func (c *comparison) rebaseChanges(changed change.List) (all change.List) {
 		case had == nil && now.Removed:
 			continue
 		case now.Removed: // a removed row loses all cells that the file has
-			now.Fields = nil
-			for _, name := range slices.Sorted(maps.Keys(c.columns)) {
-				now.Fields = append(now.Fields, format.FieldChange{Name: name})
-			}
+			names := slices.Sorted(maps.Keys(c.columns))
+			now.Fields = lists.Map(names, func(name string) format.FieldChange { return format.FieldChange{Name: name} })
 		}
 		now.Added = had == nil
 		all = append(all, change.List{now}.Where(func(_ *format.Change, f *format.FieldChange) bool {

@@ -109,8 +109,7 @@ func (m *matcher) readList(data []byte, req Request) (err error) {
 				"choose another column, or give it the same heading in the file")
 		}
 	}
-	m.columns = slices.AppendSeq(m.columns, maps.Keys(inFile))
-	slices.Sort(m.columns)
+	m.columns = slices.Sorted(maps.Keys(inFile))
 
 	return m.file.Rows.Each(func(_ int, _, row []byte) error {
 		line := &listLine{cells: map[string][]byte{}}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -29,9 +30,7 @@ func (e *Edits) RowName(tuple []byte, omitted string) rowname.Name {
 	}
 	i, isChanged := slices.BinarySearchFunc(e.Changes, tuple, func(c format.Change, t []byte) int { return bytes.Compare(c.Tuple, t) })
 	if fields == nil && isChanged && e.Changes[i].Removed { // there is no copy that has it
-		for _, f := range e.Changes[i].Fields {
-			fields = append(fields, value.Field{Name: f.Name, Enc: f.Before})
-		}
+		fields = lists.Map(e.Changes[i].Fields, func(f format.FieldChange) value.Field { return value.Field{Name: f.Name, Enc: f.Before} })
 	}
 	fields = slices.DeleteFunc(fields, func(f value.Field) bool { return f.Name == "" || f.Name == omitted && len(fields) > 1 })
 	components, _ := key.Decode(tuple) // a damaged key names no row

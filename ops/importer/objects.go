@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/importer/change"
 	"aergo/table"
 )
@@ -41,13 +42,8 @@ func (e *Edits) removedMembers() (all change.List) {
 
 // withMembers returns f with the columns of a schema that it lacks only since no object has such a member.
 func (f File) withMembers(schema *table.Schema) File {
-	var others []string
-	for _, c := range schema.Columns {
-		if !f.Rows.HasObjectOf(c.Name) {
-			others = append(others, c.Name)
-		}
-	}
-	return f.WithRoomFor(schema, others)
+	names := lists.Map(schema.Columns, func(c table.Column) string { return c.Name })
+	return f.WithRoomFor(schema, slices.DeleteFunc(names, f.Rows.HasObjectOf))
 }
 
 // checkNewColumns fails if a file has columns that the table lacks. An object whose members are columns is

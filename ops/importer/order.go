@@ -19,7 +19,7 @@ func (l *Layout) Order(ctx context.Context, tuples [][]byte, isAdopted bool) ([]
 	if err != nil || !isAdopted && !slices.ContainsFunc(patches, roworder.Patch.IsSort) {
 		return nil, err
 	}
-	return roworder.Arrange(marksOf(tuples), patches), nil
+	return roworder.Arrange(lists.Map(tuples, roworder.MarkOf), patches), nil
 }
 
 // KeepPlaces returns the transactions that keep rows in their places when their keys change. tuples holds the
@@ -30,7 +30,7 @@ func (l *Layout) KeepPlaces(ctx context.Context, tuples [][]byte, newKeys map[st
 	if err != nil {
 		return nil, err
 	}
-	before := roworder.Version{Rows: marksOf(tuples)}
+	before := roworder.Version{Rows: lists.Map(tuples, roworder.MarkOf)}
 	before.Order = roworder.Arrange(before.Rows, patches)
 
 	inFile := make([][]byte, len(tuples))
@@ -42,7 +42,7 @@ func (l *Layout) KeepPlaces(ctx context.Context, tuples [][]byte, newKeys map[st
 	}
 	inFile = slices.Concat(inFile, appended)
 	sorted := slices.SortedFunc(slices.Values(inFile), bytes.Compare)
-	after := roworder.Version{Rows: marksOf(sorted), Order: make([]int, len(sorted))}
+	after := roworder.Version{Rows: lists.Map(sorted, roworder.MarkOf), Order: make([]int, len(sorted))}
 	for position, tuple := range inFile {
 		after.Order[position], _ = slices.BinarySearchFunc(sorted, tuple, bytes.Compare)
 	}
@@ -60,8 +60,4 @@ func LayoutPath(path string, row []byte) string {
 	enc, _ := table.Lookup(row, FirstNameField)
 	first, _ := value.AsText(enc)
 	return cmp.Or(string(first), path)
-}
-
-func marksOf(tuples [][]byte) []roworder.Mark {
-	return lists.Map(tuples, roworder.MarkOf)
 }

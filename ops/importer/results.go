@@ -11,6 +11,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/ops/importer/change"
 	"aergo/ops/query"
 	"aergo/table"
@@ -201,10 +202,8 @@ func (p *resultPlanner) tableName(f File, column string) string {
 // formulasOf returns the formulas of a file, with the file's column names translated to the names of the
 // table's fields.
 func (p *resultPlanner) formulasOf(file File, all []workbook.Calculation) (formulas []fileFormula) {
-	fields := func(columns []string) (out []string) {
-		for _, column := range columns {
-			out = append(out, p.fields[p.tableName(file, column)]) // "" for the key, which every fact includes
-		}
+	fields := func(columns []string) []string { // "" stands for the key, which every fact includes
+		out := lists.Map(columns, func(column string) string { return p.fields[p.tableName(file, column)] })
 		slices.Sort(out)
 		return slices.Compact(out)
 	}

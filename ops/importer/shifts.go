@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/importer/change"
 	"aergo/table/hiddenkey"
 	"aergo/table/keyguess"
@@ -46,10 +47,8 @@ func (e *Edits) findShiftedRows(mine, theirs change.List) map[string]bool {
 	}
 	isPlain := findPlainDisputes(mine, theirs)
 	if !keyguess.IsGuess(e.Table.Schema) { // a stated key is an identity, unless its row was typed over
-		isTypedOver := map[string]bool{}
-		for _, shift := range slices.Concat(columns.FindTypedOver(edits[0]), columns.FindTypedOver(edits[1])) {
-			isTypedOver[shift[0]] = true
-		}
+		typedOver := slices.Concat(columns.FindTypedOver(edits[0]), columns.FindTypedOver(edits[1]))
+		isTypedOver := lists.Set(typedOver, func(shift keyguess.Shift) string { return shift[0] })
 		maps.DeleteFunc(isDoubtful, func(k string, _ bool) bool { return !isTypedOver[k] })
 	}
 	for _, shift := range slices.Concat(columns.FindShifts(edits[0]), columns.FindShifts(edits[1])) {
@@ -85,12 +84,10 @@ func encodeRow(fields []value.Field) []byte {
 func findPlainDisputes(mine, theirs change.List) map[string]bool {
 	inFile, isPlain := mine.ByKey(), map[string]bool{}
 	isWithin := func(part, whole *format.Change) bool {
-		for _, f := range part.Fields {
-			if _, isText := value.AsText(f.After); !isText || change.FieldIn(whole, f.Name) == nil {
-				return false
-			}
-		}
-		return true
+		return !slices.ContainsFunc(part.Fields, func(f format.FieldChange) bool {
+			_, isText := value.AsText(f.After)
+			return !isText || change.FieldIn(whole, f.Name) == nil
+		})
 	}
 	for i := range theirs {
 		if c := inFile[string(theirs[i].Tuple)]; c != nil {

@@ -12,6 +12,7 @@ import (
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/format/keyless"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -183,12 +184,8 @@ func (c *chunks) Write(p []byte) (int, error) {
 // fillNulls returns a function that adds null for the fields that a row lacks, since a file shows all
 // columns.
 func fillNulls(columns []format.Column) func(row []byte) []byte {
-	var names []string
-	for _, c := range columns {
-		if !c.Key {
-			names = append(names, c.Name)
-		}
-	}
+	isKey := func(c format.Column) bool { return c.Key }
+	names := lists.Map(slices.DeleteFunc(slices.Clone(columns), isKey), func(c format.Column) string { return c.Name })
 	slices.Sort(names)
 	return func(row []byte) []byte {
 		fields := table.FieldList(row)

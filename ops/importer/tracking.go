@@ -34,6 +34,11 @@ func TrackingPut(path string) table.Spec {
 	return table.Spec{Code: table.Put, Table: TrackedFilesTable, Key: []key.Component{key.Text(path)}}
 }
 
+// TrackingDel returns the operation that deletes a file's row of the table of tracked files.
+func TrackingDel(path string) table.Spec {
+	return table.Spec{Code: table.Del, Table: TrackedFilesTable, Key: []key.Component{key.Text(path)}}
+}
+
 // trackingTransaction returns the transaction that records the table's working file and its form. It returns
 // nil if the import names no working file.
 func (im *importer) trackingTransaction(ctx context.Context, schema *table.Schema) ([][]table.Spec, error) {

@@ -3,6 +3,7 @@ package workspace
 import (
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
@@ -100,9 +101,7 @@ func (s *server) examineFiles(v *gateway.Visit) (n int, behind []string) {
 	_ = s.withFiles(v, func(t *worktree.Tree) error {
 		n += len(t.Touched())
 		stale, err := t.StaleFiles(v.Context())
-		for _, f := range stale {
-			behind = append(behind, filename.Path(f.Path))
-		}
+		behind = lists.Map(stale, func(f worktree.StaleFile) string { return filename.Path(f.Path) })
 		return err
 	})
 	return n, slices.Compact(behind)
@@ -166,10 +165,8 @@ func readRemote(v *gateway.Visit) (*remoteStatus, error) {
 }
 
 func (m *remoteStatus) head(name ref.Name) (object.Hash, bool) {
-	for _, b := range m.Branches {
-		if b.Name == name {
-			return b.Head, true
-		}
+	if i := slices.IndexFunc(m.Branches, func(b ref.RemoteBranch) bool { return b.Name == name }); i >= 0 {
+		return m.Branches[i].Head, true
 	}
 	return object.Hash{}, false
 }

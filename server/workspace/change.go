@@ -96,25 +96,22 @@ func (s Options) change(v *gateway.Visit, action gateway.Action, b ref.Branch, c
 	})
 }
 
-// checkClean refuses a branch with uncommitted changes, which a page's commit would include under its own
+// cleanStatus refuses a branch with uncommitted changes, which a page's commit would include under its own
 // message and signature.
-func checkClean(st repo.Status) error {
-	if st.Pending == 0 {
-		return nil
+func cleanStatus(ctx context.Context, api repo.API) (repo.Status, error) {
+	st, err := api.Status(ctx)
+	if err == nil && st.Pending > 0 {
+		err = gateway.NewError(http.StatusConflict, "pending", fmt.Sprintf("%s has uncommitted changes from the command line", st.Branch),
+			"commit them first, and try again")
 	}
-	return gateway.NewError(http.StatusConflict, "pending", fmt.Sprintf("%s has uncommitted changes from the command line", st.Branch),
-		"commit them first, and try again")
+	return st, err
 }
 
 // commitChanges calls stage to make changes, and commits them. The branch must have no other uncommitted
 // changes. If staging or committing fails, the changes are discarded. It returns the zero hash if stage has
 // changed nothing.
 func commitChanges(ctx context.Context, api repo.API, stage func() (message string, err error)) (object.Hash, error) {
-	st, err := api.Status(ctx)
-	if err == nil {
-		err = checkClean(st)
-	}
-	if err != nil {
+	if _, err := cleanStatus(ctx, api); err != nil {
 		return object.Hash{}, err
 	}
 

@@ -57,10 +57,8 @@ func findOwnProposal(v *gateway.Visit, api repo.API, name ref.Name) *proposal.Pr
 	}
 	author := plumbing.AuthorName(l.Directory, v.Who())
 	open, _ := api.Proposals(v.Context(), proposal.Query{Remote: string(repo.DefaultRemote)}) // there may be no origin
-	for i := range open {
-		if open[i].Author == author && open[i].IsCopyOf(name) {
-			return &open[i]
-		}
+	if i := slices.IndexFunc(open, func(p proposal.Proposal) bool { return p.Author == author && p.IsCopyOf(name) }); i >= 0 {
+		return &open[i]
 	}
 	return nil
 }

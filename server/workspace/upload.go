@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -38,11 +40,7 @@ func (s *server) uploadPage(v *gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	for _, t := range tables {
-		if !display.IsInternal(t.Name) {
-			m.Tables = append(m.Tables, t.Name)
-		}
-	}
+	m.Tables = slices.DeleteFunc(lists.Map(tables, func(t repo.Table) string { return t.Name }), display.IsInternal)
 	if err := checkRight(v, Change, b); err != nil {
 		m.ReadOnly = new(v.Explain(err))
 	}
@@ -163,10 +161,7 @@ func (j *uploadJob) run(u upload.File, choices []tableChoice) (err error) {
 		command = "commit"
 	}
 	return j.change(v, Change, j.branch, command, func(api repo.API) error {
-		st, err := api.Status(v.Context())
-		if err == nil {
-			err = checkClean(st)
-		}
+		st, err := cleanStatus(v.Context(), api)
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/importer/change"
 	"aergo/ops/plumbing"
@@ -15,6 +16,7 @@ import (
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway/cells"
+	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/normalize"
 	"aergo/table/rowname"
@@ -65,11 +67,8 @@ func (j *uploadJob) describeHistory(done upload.Result) error {
 	}
 	if past := pasts[j.plan.Table]; past != nil && past.formats.Schema != nil && j.plan.IsForeign {
 		j.out.IsKeyless = hiddenkey.Is(past.formats.Schema.Key)
-		for _, c := range past.formats.Schema.Columns {
-			if c.Name != hiddenkey.Column {
-				j.out.Matchable = append(j.out.Matchable, c.Name)
-			}
-		}
+		names := lists.Map(past.formats.Schema.Columns, func(c table.Column) string { return c.Name })
+		j.out.Matchable = slices.DeleteFunc(names, func(name string) bool { return name == hiddenkey.Column })
 	}
 
 	for _, c := range done.Conflicts {

@@ -11,6 +11,7 @@ import (
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/table"
@@ -168,13 +169,10 @@ func (b *Edits) store(put *table.Spec, name string, old, f form.Form, step workb
 
 // describeTables describes the tables that were added to a workbook or removed from it.
 func describeTables(before, after []string) (words []string) {
-	for _, name := range after {
+	for _, name := range slices.Concat(after, before) {
 		if !slices.Contains(before, name) {
 			words = append(words, "a sheet for table "+name)
-		}
-	}
-	for _, name := range before {
-		if !slices.Contains(after, name) {
+		} else if !slices.Contains(after, name) {
 			words = append(words, "no sheet for table "+name)
 		}
 	}
@@ -184,11 +182,10 @@ func describeTables(before, after []string) (words []string) {
 // describeDetails summarizes a workbook's changed cells, formats and drawings, by their number and the sheets
 // that they are on.
 func describeDetails(o workbook.Outline, details form.Details) string {
-	var sheets []string
-	for a := range details {
+	sheets := lists.Map(details.Addresses(), func(a workbook.Address) string {
 		at, _ := o.Locate(workbook.Address{Sheet: a.Sheet})
-		sheets = append(sheets, at.Sheet)
-	}
+		return at.Sheet
+	})
 	slices.Sort(sheets)
 	return fmt.Sprintf("%d other cells, formats or drawings on %s", len(details), strings.Trim(strings.Join(slices.Compact(sheets), ", "), ", "))
 }

@@ -123,17 +123,9 @@ func (b *Builder) MatchesTable(ctx context.Context, w *record.File, shown *impor
 	return err == nil && len(differ) == 0
 }
 
-// Rebuild returns a text file as a new clone writes it if it has no saved version.
-func (b *Builder) Rebuild(ctx context.Context, name, tableName string, l *importer.Layout) ([]byte, error) {
-	shown, err := b.api.Open(ctx, tableName)
-	if err != nil {
-		return nil, err
-	}
-	return b.rebuild(ctx, name, shown, l)
-}
-
-// RebuildRows is like Rebuild for a table that has only the rows with some keys.
-func (b *Builder) RebuildRows(ctx context.Context, name, tableName string, l *importer.Layout, tuples [][]byte) ([]byte, error) {
+// Rebuild returns a text file as a new clone writes it if it has no saved version. Given some keys, it has
+// only their rows.
+func (b *Builder) Rebuild(ctx context.Context, name, tableName string, l *importer.Layout, tuples ...[]byte) ([]byte, error) {
 	shown, err := b.api.Open(ctx, tableName)
 	if err != nil {
 		return nil, err
@@ -145,10 +137,9 @@ func (b *Builder) RebuildRows(ctx context.Context, name, tableName string, l *im
 		}
 		rows[i].Tuple = tuple
 	}
-	return b.rebuild(ctx, name, shown.WithRows(rows), l)
-}
-
-func (b *Builder) rebuild(ctx context.Context, name string, shown *importer.Table, l *importer.Layout) ([]byte, error) {
+	if len(rows) > 0 {
+		shown = shown.WithRows(rows)
+	}
 	text, err := filetext.File{Name: b.tracking.NameOf(name, shown.Name), Row: b.tracking.Rows[name]}.Rebuild(ctx, b.api, shown, l)
 	return text.Data, err
 }

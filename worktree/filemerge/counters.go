@@ -1,7 +1,8 @@
 package filemerge
 
 import (
-	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"aergo/format/linemerge"
@@ -22,21 +23,13 @@ func SharesCounter(f File, v linemerge.Versions) (bool, error) {
 			return false, err
 		}
 		for _, x := range rows {
-			if x.key == "" {
-				x.key = fmt.Sprint(x.cells)
-			}
 			for _, column := range f.Counters {
-				at := counter{x.key, column, x.cells[strings.ToLower(column)]}
+				at := counter{x.id(), column, x.cells[strings.ToLower(column)]}
 				n := counts[at]
 				n[i]++
 				counts[at] = n
 			}
 		}
 	}
-	for _, n := range counts {
-		if n[0] > max(n[1], n[2]) {
-			return true, nil
-		}
-	}
-	return false, nil
+	return slices.ContainsFunc(slices.Collect(maps.Values(counts)), func(n [3]int) bool { return n[0] > max(n[1], n[2]) }), nil
 }

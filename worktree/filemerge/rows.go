@@ -36,6 +36,13 @@ type row struct {
 	cells map[string]string
 }
 
+func (x row) id() string {
+	if x.key == "" {
+		return fmt.Sprint(x.cells)
+	}
+	return x.key
+}
+
 // reader reads the versions of a file with one key, and without a repository.
 type reader struct {
 	format string
@@ -128,12 +135,7 @@ func Moves(f File, before, after []byte) (moves []Move, _ error) {
 		if rows, err = r.read(version); err != nil {
 			return nil, err
 		}
-		for _, x := range rows {
-			if x.key == "" {
-				x.key = fmt.Sprint(x.cells)
-			}
-			ids[i] = append(ids[i], x.key)
-		}
+		ids[i] = lists.Map(rows, row.id)
 	}
 
 	stays, free := make([]bool, len(rows)), map[string][]int{}

@@ -18,6 +18,7 @@ import (
 	"strings"
 
 	"aergo/internal/gitcmd"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/worktree/disk"
@@ -88,10 +89,7 @@ func (g *Followed) Refresh(ctx context.Context) error {
 
 // shownBlocks returns the blocks that the working files show, as far as they still exist.
 func (g *Followed) shownBlocks(ctx context.Context) (ids []object.Hash) {
-	shown := map[string]bool{}
-	for _, w := range g.record.AllFiles() {
-		shown[w.Shows.Block] = true
-	}
+	shown := lists.Set(slices.Collect(maps.Values(g.record.AllFiles())), func(w *record.File) string { return w.Shows.Block })
 	for _, id := range slices.Sorted(maps.Keys(shown)) {
 		if b, err := g.api.Resolve(ctx, id); err == nil {
 			ids = append(ids, b.ID)

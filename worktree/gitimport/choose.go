@@ -132,10 +132,8 @@ func (im *importer) chooseFiles(w selection, h *history, newest *commit) error {
 		}
 	}
 	if len(im.files) == 0 && !im.hasImported {
-		for _, l := range im.result.LeftOut {
-			if fault == nil {
-				fault = fmt.Errorf("%s: %s", l.File, l.Reason)
-			}
+		if left := im.result.LeftOut; fault == nil && len(left) > 0 {
+			fault = fmt.Errorf("%s: %s", left[0].File, left[0].Reason)
 		}
 		return errors.Join(fmt.Errorf("%s: %w", im.from, ErrNoData), fault)
 	}
@@ -288,10 +286,7 @@ func (im *importer) findKey(f *dataFile, revision blob) error {
 // leaveOutDeleted records as left out the data files that occur in the history but are not in the newest
 // commit under any name.
 func (im *importer) leaveOutDeleted(commits []*commit) {
-	known, gone := map[string]bool{}, map[string]bool{}
-	for _, l := range im.result.LeftOut {
-		known[l.File] = true
-	}
+	known, gone := lists.Set(im.result.LeftOut, func(l SkippedFile) string { return l.File }), map[string]bool{}
 	for _, c := range commits {
 		for _, p := range c.files {
 			known[p.path] = known[p.path] || p.exists()

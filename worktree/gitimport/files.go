@@ -13,6 +13,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -96,10 +97,8 @@ func (im *importer) updateFile(i int, c *commit) error {
 // isFatal reports whether an error has another cause than the content of a revision, or needs the user's
 // decision.
 func (im *importer) isFatal(err error) bool {
-	if errors.Is(err, worktree.ErrUnchosen) || errors.Is(err, workbook.ErrHidden) {
-		return true
-	}
-	return errors.Is(err, ErrGit) || errors.As(err, new(*fs.PathError)) || err != nil && im.ctx.Err() != nil
+	needsDecision := errors.Is(err, worktree.ErrUnchosen) || errors.Is(err, workbook.ErrHidden)
+	return needsDecision || errors.Is(err, ErrGit) || errors.As(err, new(*fs.PathError)) || err != nil && im.ctx.Err() != nil
 }
 
 // trackedPaths returns the paths by which the ledger tracks file i. A merge may leave several. aergo add
@@ -255,12 +254,8 @@ func (im *importer) dropColumns(name string, fileColumns []format.Column) error 
 	if err != nil || schema == nil {
 		return err
 	}
-	var gone []string
-	for _, c := range schema.Columns {
-		if !slices.ContainsFunc(fileColumns, func(h format.Column) bool { return h.Name == c.Name }) {
-			gone = append(gone, c.Name)
-		}
-	}
+	isInFile := func(name string) bool { return format.ColumnIndex(fileColumns, name) >= 0 }
+	gone := slices.DeleteFunc(lists.Map(schema.Columns, func(c table.Column) string { return c.Name }), isInFile)
 	if len(gone) > 0 {
 		_, err = im.api.ChangeSchema(im.ctx, repo.SchemaChange{Table: name, Drop: gone})
 	}

@@ -37,9 +37,7 @@ func (im *importer) plan(w selection, refs []gitRef) (*history, error) {
 	if err := im.followTables(h); err != nil {
 		return nil, err
 	}
-	for _, f := range im.files {
-		w.hasOtherFormats = w.hasOtherFormats || f.isPlain
-	}
+	w.hasOtherFormats = w.hasOtherFormats || slices.ContainsFunc(im.files, func(f *dataFile) bool { return f.isPlain })
 	if err := im.git.loadChanges(h.commits, w.isRelevant); err != nil {
 		return nil, err
 	}
@@ -116,9 +114,7 @@ func (im *importer) trackedIn(rev string) (map[string]string, error) {
 // followTables adds the files that earlier runs have imported, and locates them in the bases.
 func (im *importer) followTables(h *history) error {
 	blocks := lists.Map(h.refs, func(p gitRef) object.Hash { return im.refs[p.name].last.ID })
-	for _, c := range h.bases {
-		blocks = append(blocks, im.blocks[c.id].id)
-	}
+	blocks = append(blocks, lists.Map(h.bases, func(c *commit) object.Hash { return im.blocks[c.id].id })...)
 	tracked := map[object.Hash]map[string]string{}
 	for _, at := range blocks {
 		if _, isRead := tracked[at]; isRead {

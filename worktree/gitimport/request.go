@@ -81,10 +81,8 @@ var ErrOutdated = problem.New("gitimport.outdated", "the newest revision cannot 
 
 // CheckCurrent fails if the newest revision of a file was skipped. All else has been imported.
 func (r *Result) CheckCurrent() error {
-	for _, s := range r.Skipped {
-		if s.Newest {
-			return fmt.Errorf("%s: %w", s.File, ErrOutdated)
-		}
+	if i := slices.IndexFunc(r.Skipped, func(s Skip) bool { return s.Newest }); i >= 0 {
+		return fmt.Errorf("%s: %w", r.Skipped[i].File, ErrOutdated)
 	}
 	return nil
 }

@@ -19,11 +19,8 @@ func (r *Record) OtherTables(path string) (names []string) {
 	if !filename.IsWorkbook(path) {
 		return nil
 	}
-	for name := range r.Files {
-		if name != path && filename.Path(name) == path {
-			names = append(names, name)
-		}
-	}
+	isElsewhere := func(name string) bool { return name == path || filename.Path(name) != path }
+	names = slices.DeleteFunc(slices.Collect(maps.Keys(r.Files)), isElsewhere)
 	slices.Sort(names)
 	return names
 }

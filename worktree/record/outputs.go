@@ -37,11 +37,10 @@ func (r *State) AddOutput(path string, out Output, replaced string) {
 		}
 	}
 
-	for at := range all {
-		if _, err := os.Lstat(at); err != nil {
-			delete(all, at)
-		}
-	}
+	maps.DeleteFunc(all, func(at string, _ []Output) bool {
+		_, err := os.Lstat(at)
+		return err != nil
+	})
 	delete(all, path)
 	if len(all) >= maxExports {
 		delete(all, oldestFile(slices.Sorted(maps.Keys(all))))

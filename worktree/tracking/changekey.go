@@ -105,8 +105,7 @@ func (t *Files) pinColumns(ctx context.Context, name string, schema *table.Schem
 	if err != nil || len(f.Columns) > 0 {
 		return nil, err
 	}
-	fields := map[string]string{}
-	maps.Copy(fields, f.Fields)
+	fields := maps.Collect(maps.All(f.Fields))
 	for _, c := range format.SchemaColumns(schema) {
 		if declared, ok := schema.Column(c.Name); ok && c.Name != hiddenkey.Column {
 			f.Columns = append(f.Columns, c.Name)

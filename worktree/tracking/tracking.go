@@ -78,10 +78,9 @@ func (t *Files) keepPrivate(tracked map[string]string) {
 		if !w.IsPrivate || filename.IsOtherTable(name) || tracked[name] == w.Table {
 			continue
 		}
-		isRenamed := false
-		for other, tableName := range tracked {
-			isRenamed = isRenamed || tableName == w.Table && t.record.Files[other] == nil && filename.Format(other) == filename.Format(name)
-		}
+		isRenamed := slices.ContainsFunc(slices.Collect(maps.Keys(tracked)), func(other string) bool {
+			return tracked[other] == w.Table && t.record.Files[other] == nil && filename.Format(other) == filename.Format(name)
+		})
 		if !isRenamed || tracked[name] != "" {
 			tracked[name] = w.Table
 		}
@@ -137,11 +136,8 @@ func (t *Files) Reread(ctx context.Context, name string) error {
 
 // HasNoTable reports whether all tables of a file have been dropped.
 func (t *Files) HasNoTable(ctx context.Context, name string) bool {
-	for _, tableName := range t.record.TablesOf(t.record.WithOtherTables(name)) {
+	return !slices.ContainsFunc(t.record.TablesOf(t.record.WithOtherTables(name)), func(tableName string) bool {
 		schema, err := t.api.Schema(ctx, tableName, "")
-		if !errors.Is(err, repo.ErrNoTable) && (schema == nil || len(schema.Key) > 0) {
-			return false
-		}
-	}
-	return true
+		return !errors.Is(err, repo.ErrNoTable) && (schema == nil || len(schema.Key) > 0)
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/format/zipedit"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -76,11 +77,8 @@ func (t *Files) VersionPut(ctx context.Context, name string, clock uint64, view 
 			return put, err
 		}
 	}
-	var tables []string
-	var list [][]byte
-	for _, s := range view.Tables {
-		tables, list = append(tables, s.Table), append(list, value.AppendText(nil, s.Table))
-	}
+	tables := lists.Map(view.Tables, func(s filetext.TableView) string { return s.Table })
+	list := lists.Map(tables, func(name string) []byte { return value.AppendText(nil, name) })
 	text, _ := json.Marshal(view) // cannot fail for plain data
 
 	id := view.Sum[:filetext.SumDigits] + rand.Text()[:12]

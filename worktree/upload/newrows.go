@@ -23,10 +23,7 @@ const Both tracking.Side = "both"
 // under free keys, by their keys in the file.
 func (s *settlement) joinNewRows(e *importer.Edits, disputed change.Cells) (joined change.Cells, moved map[string]format.Change) {
 	mine, theirs := e.Changes.ByKeyText(), e.Theirs.ByKeyText()
-	taken, isJoined := map[string]bool{}, map[string]bool{}
-	for _, c := range e.Theirs {
-		taken[string(c.Tuple)] = true
-	}
+	taken, isJoined := lists.Set(e.Theirs, func(c format.Change) string { return string(c.Tuple) }), map[string]bool{}
 	// An excerpt does not show which keys are free, and the file's other sheets would refer to the wrong row.
 	mayMove := !e.File.IsExcerpt() && (len(s.Tracked) < 2 || !s.isReferenced(e.Table.Name))
 	moved = map[string]format.Change{}

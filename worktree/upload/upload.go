@@ -15,6 +15,7 @@ import (
 	"unicode"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
@@ -74,12 +75,8 @@ func (u *Target) request() worktree.Request {
 
 // sharing returns the user's decision, with the sheets that the upload makes tables.
 func (p *Plan) sharing() worktree.Sharing {
-	s := worktree.Sharing{Share: p.Sharing.Share, TakesHidden: p.Sharing.TakesHidden}
-	for _, t := range p.newTables() {
-		if t.Reading.Sheet != "" {
-			s.Sheets = append(s.Sheets, t.Reading.Sheet)
-		}
-	}
+	s, sheets := p.Sharing, lists.Map(p.newTables(), func(t Target) string { return t.Reading.Sheet })
+	s.Sheets = slices.DeleteFunc(sheets, func(name string) bool { return name == "" })
 	return s
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/personname"
@@ -76,11 +77,8 @@ func (a Commands) blameTable(ctx context.Context, r repo.API, tableName, at stri
 }
 
 // blameColumns returns the columns with some titles, and then those of formatBlame.
-func blameColumns(titles ...string) (columns []ui.Column) {
-	for _, title := range append(titles, "COMMIT", "TIME", "AUTHOR", "MESSAGE") {
-		columns = append(columns, ui.Column{Title: title})
-	}
-	return columns
+func blameColumns(titles ...string) []ui.Column {
+	return lists.Map(append(titles, "COMMIT", "TIME", "AUTHOR", "MESSAGE"), func(title string) ui.Column { return ui.Column{Title: title} })
 }
 
 func formatBlame(b repo.FieldBlame) []string {

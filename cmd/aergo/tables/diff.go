@@ -204,12 +204,10 @@ func countAllRows(ctx context.Context, r repo.API, rev string) (rows uint64) {
 // formatCounts lists the non-zero counts, each formatted by formatCount, as in "2 added, 1 removed".
 func formatCounts(added, changed, removed uint64, formatCount func(uint64) string) string {
 	var parts []string
-	for _, p := range []struct {
-		n    uint64
-		what string
-	}{{added, "added"}, {changed, "changed"}, {removed, "removed"}} {
-		if p.n > 0 {
-			parts = append(parts, formatCount(p.n)+" "+p.what)
+	counts := [...]uint64{added, changed, removed}
+	for i, what := range []string{"added", "changed", "removed"} {
+		if counts[i] > 0 {
+			parts = append(parts, formatCount(counts[i])+" "+what)
 		}
 	}
 	return strings.Join(parts, ", ")

@@ -2,6 +2,7 @@ package tables
 
 import (
 	"context"
+	"slices"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -65,10 +66,8 @@ func findFormula(ctx context.Context, r repo.API, row repo.Row) (name string, en
 
 // refuseFormulaNames fails if a spreadsheet would run the name of a column.
 func refuseFormulaNames(columns []format.Column, o exportOptions) error {
-	for _, c := range columns {
-		if formulaguard.IsFormula([]byte(c.Name)) {
-			return o.explainFormula(format.FormulaError("the header", []byte(c.Name)))
-		}
+	if i := slices.IndexFunc(columns, func(c format.Column) bool { return formulaguard.IsFormula([]byte(c.Name)) }); i >= 0 {
+		return o.explainFormula(format.FormulaError("the header", []byte(columns[i].Name)))
 	}
 	return nil
 }

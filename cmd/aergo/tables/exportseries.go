@@ -2,10 +2,12 @@ package tables
 
 import (
 	"context"
+	"slices"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/format/formats"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/worktree/filename"
 )
@@ -81,12 +83,8 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 }
 
 // listExportedTables returns all tables but the one that only describes the working files.
-func listExportedTables(ctx context.Context, r repo.API, at string) (names []string, _ error) {
+func listExportedTables(ctx context.Context, r repo.API, at string) ([]string, error) {
 	all, err := r.Tables(ctx, at)
-	for _, t := range all {
-		if t.Name != repo.TrackedFilesTable {
-			names = append(names, t.Name)
-		}
-	}
-	return names, err
+	names := lists.Map(all, func(t repo.Table) string { return t.Name })
+	return slices.DeleteFunc(names, func(name string) bool { return name == repo.TrackedFilesTable }), err
 }

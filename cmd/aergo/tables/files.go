@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/state/key"
 	"aergo/worktree"
@@ -343,15 +344,12 @@ func (a Commands) PrintBehind(behind []worktree.StaleFile, branch string) {
 	}
 
 	a.UI.Advise(ui.Plain, "Files that are out of date", "to update them and keep your edits, run aergo checkout "+branch)
-	var items []ui.Item
-	for _, b := range behind {
-		item := ui.Item{Name: b.Path, Text: "columns changed"}
-		if b.Rows > 0 {
-			item.Text = cli.Count(b.Rows, "row", "")
+	a.UI.PrintItems(ui.Yellow, lists.Map(behind, func(b worktree.StaleFile) ui.Item {
+		if b.Rows == 0 {
+			return ui.Item{Name: b.Path, Text: "columns changed"}
 		}
-		items = append(items, item)
-	}
-	a.UI.PrintItems(ui.Yellow, items)
+		return ui.Item{Name: b.Path, Text: cli.Count(b.Rows, "row", "")}
+	}))
 }
 
 // PrintFiles lists the edited working files with a summary of their edits.
@@ -361,11 +359,7 @@ func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 	}
 
 	a.UI.Advise(ui.Plain, "Edited files", "run aergo diff or aergo commit -a")
-	items := make([]ui.Item, len(edited))
-	for i := range edited {
-		items[i] = describeEdits(&edited[i])
-	}
-	a.UI.PrintItems(ui.Red, items)
+	a.UI.PrintItems(ui.Red, lists.Map(edited, func(e worktree.FileStatus) ui.Item { return describeEdits(&e) }))
 }
 
 // describeEdits returns the entry that aergo status prints for an edited file.

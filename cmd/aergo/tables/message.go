@@ -50,7 +50,6 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 		return counter.Add(d)
 	})
 
-	var parts []string
 	switch {
 	case err != nil && !errors.Is(err, errEnough), rows == 0: // the commit will report any error
 		return "Update " + describeFiles(files)
@@ -59,9 +58,7 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 	case err != nil:
 		return "Update more than " + cli.Number(messageCountedRows) + " rows in " + describeFiles(files)
 	}
-	for _, c := range counter.Sorted() {
-		parts = append(parts, c.Table+": "+RowsChanged(c))
-	}
+	parts := lists.Map(counter.Sorted(), func(c shape.DiffStat) string { return c.Table + ": " + RowsChanged(c) })
 
 	subject := "Update " + strings.Join(parts, "; ")
 	if len(parts) > 1 && ui.Width(subject) > subjectColumns {
@@ -79,12 +76,9 @@ func describeFiles(files []worktree.StageResult) string {
 	if len(files) == 0 {
 		return "tables"
 	}
-	names := make([]string, len(files))
-	for i := range files {
-		f := &files[i]
-		names[i] = ui.Clean(f.Path) + strings.Replace(describeFileChanges(f.RenamedFrom, f.Order, f.Form), ",", ":", 1)
-	}
-	return strings.Join(names, "; ")
+	return strings.Join(lists.Map(files, func(f worktree.StageResult) string {
+		return ui.Clean(f.Path) + strings.Replace(describeFileChanges(f.RenamedFrom, f.Order, f.Form), ",", ":", 1)
+	}), "; ")
 }
 
 // describeDifference returns the line of a commit message for a row or a schema.

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/spf13/cobra"
@@ -14,17 +15,8 @@ import (
 
 // titleOf returns the past-tense verb that reports an operation on a row.
 func titleOf(c table.Code) string {
-	switch c {
-	case table.Insert:
-		return "Inserted"
-	case table.Replace:
-		return "Replaced"
-	case table.Del:
-		return "Deleted"
-	case table.Incr:
-		return "Incremented"
-	}
-	return "Put"
+	titles := map[table.Code]string{table.Insert: "Inserted", table.Replace: "Replaced", table.Del: "Deleted", table.Incr: "Incremented"}
+	return cmp.Or(titles[c], "Put")
 }
 
 func cleanRow(tableName string, key []rowkey.Component) string {

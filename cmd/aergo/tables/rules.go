@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/table/value"
 )
@@ -32,10 +33,7 @@ func (o *ruleOptions) isEmpty() bool {
 
 // rules returns the rules to add. A default value is parsed as its column's type.
 func (o *ruleOptions) rules(ctx context.Context, r repo.API, change schemaOptions) ([]repo.Rule, error) {
-	var out []repo.Rule
-	for _, text := range o.check {
-		out = append(out, repo.Rule{Kind: "check", Check: text})
-	}
+	out := lists.Map(o.check, func(text string) repo.Rule { return repo.Rule{Kind: "check", Check: text} })
 	for _, list := range o.unique {
 		out = append(out, repo.Rule{Kind: "unique", Columns: strings.Split(list, ",")})
 	}

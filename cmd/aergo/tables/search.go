@@ -10,6 +10,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/fulltext"
 	"aergo/ops/query"
@@ -56,9 +57,7 @@ func (a Commands) search(ctx context.Context, r repo.API, text string, names []s
 		if err != nil {
 			return err
 		}
-		for _, t := range all {
-			names = append(names, t.Name)
-		}
+		names = lists.Map(all, func(t repo.Table) string { return t.Name })
 	}
 
 	columns := []ui.Column{{Title: "TABLE"}, {Title: "KEY"}, {Title: "FIELD", Whole: true}, {Title: "VALUE"}}

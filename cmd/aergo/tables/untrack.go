@@ -6,8 +6,9 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
+	"aergo/ops/importer"
 	"aergo/repo"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/worktree"
 )
@@ -49,10 +50,7 @@ func (a Commands) untrack(ctx context.Context, files []string, everywhere bool) 
 
 // untrackEverywhere deletes the rows by which all clones track the files.
 func (a Commands) untrackEverywhere(ctx context.Context, r repo.API, t *worktree.Tree, names []string) error {
-	var deletions [][]table.Spec
-	for _, name := range names {
-		deletions = append(deletions, []table.Spec{{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}}})
-	}
+	deletions := lists.Map(names, func(name string) []table.Spec { return []table.Spec{importer.TrackingDel(name)} })
 	done, err := r.Apply(ctx, a.CommandName, deletions)
 	for i := 0; err == nil && i < len(names); i++ {
 		if err := t.Untrack(ctx, names[i:i+1]); err != nil && !errors.Is(err, worktree.ErrUntracked) { // a private file has stayed

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -174,8 +175,7 @@ func (all Cells) byLocation() map[[2]string]*Cell {
 
 // With returns the union of all and later. A cell in later replaces a cell with the same key and field.
 func (all Cells) With(later Cells) Cells {
-	at := later.byLocation()
-	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.location()] != nil }), later...)
+	return append(all.Without(later), later...)
 }
 
 // Without returns the cells whose key and field are not among others.
@@ -207,11 +207,8 @@ func (all Cells) ConflictError(file string) error {
 
 // Summary describes the first few cells in one line.
 func (all Cells) Summary() string {
-	var words []string
 	some, more := all.FirstFew()
-	for _, c := range some {
-		words = append(words, c.String())
-	}
+	words := lists.Map(some, Cell.String)
 	if more > 0 {
 		words = append(words, fmt.Sprintf("and %d more", more))
 	}
