@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
+	"aergo/internal/lists"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -245,10 +246,7 @@ func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) 
 	}
 
 	for rows := range slices.Chunk(p.changedRows(r.name, side), windowOperations) {
-		keys := make([][]byte, len(rows))
-		for i, row := range rows {
-			keys[i] = []byte(row)
-		}
+		keys := lists.Map(rows, func(row string) []byte { return []byte(row) })
 		own, other := p.valuesAt(p.side(side).state, keys), p.valuesAt(p.side(1-side).state, keys)
 		for i := 0; i < len(rows) && p.err == nil; i++ {
 			row := rows[i]

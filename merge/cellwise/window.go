@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -108,10 +109,7 @@ func (w *window) keepHiddenChanges() {
 	if len(w.sieve.opaque) == 0 {
 		return
 	}
-	var candidates []string
-	for _, row := range w.listPlain(func(row *touchedRow) bool { return row.isWritten }) {
-		candidates = append(candidates, row.key)
-	}
+	candidates := lists.Map(w.listPlain(func(row *touchedRow) bool { return row.isWritten }), func(row *touchedRow) string { return row.key })
 	if len(candidates) == 0 {
 		return
 	}

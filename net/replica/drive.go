@@ -8,6 +8,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/net/peer"
 	"aergo/ops/admin"
 	"aergo/repo/object"
@@ -257,10 +258,7 @@ func (n *Node) compactJournal() {
 	}
 
 	base := n.baseAt(n.recentFinal[i])
-	entries := make([]journalEntry, len(records))
-	for i, r := range records {
-		entries[i] = n.newEntry(r)
-	}
+	entries := lists.Map(records, n.newEntry)
 	if err := n.journal.replace(&base, entries, n.final.tree); err != nil {
 		n.failure = fmt.Errorf("%s: %w", journalFile, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/admin"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
@@ -117,10 +118,7 @@ func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.Ac
 	if c.Directory.Network().Governor == "" {
 		return nil
 	}
-	authors := make([]directory.Key, len(batches))
-	for i, a := range batches {
-		authors[i] = a.Batch.Author.Key
-	}
+	authors := lists.Map(batches, func(a *branch.AcceptedBatch) directory.Key { return a.Batch.Author.Key })
 
 	priorities, err := c.Priorities(ctx, authors)
 	if priorities != nil {

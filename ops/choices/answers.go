@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/resolve"
 	"aergo/repo/object"
@@ -90,10 +91,8 @@ func describeAnswer(q *exchange.Question, answer equal.Answer) (title, size stri
 		}
 		return value.AppendPlain(nil, a.Both)
 	}
-	var results []string
-	for _, a := range q.Amounts[:min(len(q.Amounts), maxNamedAmounts)] {
-		results = append(results, fmt.Sprintf("%s=%s", a.Name, resultOf(a)))
-	}
+	named := q.Amounts[:min(len(q.Amounts), maxNamedAmounts)]
+	results := lists.Map(named, func(a exchange.Amount) string { return fmt.Sprintf("%s=%s", a.Name, resultOf(a)) })
 	size = "gives " + strings.Join(results, ", ")
 	if more := q.AmountCount - uint64(len(results)); more > 0 {
 		size += " and " + count(more, "more cell")

@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflictsv1"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/merge/lineage"
 	"aergo/ops/edit"
 	"aergo/repo/object"
@@ -104,10 +105,7 @@ func listEditedFields(l *branch.Ledger, a *branch.AcceptedBatch) map[string][]st
 func selectChangedElsewhere(
 	ctx context.Context, l *branch.Ledger, seen, head branch.Block, fields map[string][]string,
 ) (rows [][]byte, _ error) {
-	var keys [][]byte
-	for _, row := range slices.Sorted(maps.Keys(fields)) {
-		keys = append(keys, []byte(row))
-	}
+	keys := lists.Map(slices.Sorted(maps.Keys(fields)), func(row string) []byte { return []byte(row) })
 	was, is, err := state.GetBoth(ctx, l.State(seen), l.State(head), keys, 1)
 	if err != nil {
 		return nil, err

@@ -20,6 +20,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/spill"
 	"aergo/repo/object"
@@ -171,10 +172,7 @@ func (p *plan) convert(c *migration.Conversion, row string, now cells) ([]byte, 
 	if p.converter == nil || slices.Contains(p.schema.Key(), c.To.ID) {
 		return nil, p.refuse(row, c, doesNotFit)
 	}
-	var fields []value.Field
-	for _, name := range slices.Sorted(maps.Keys(now)) {
-		fields = append(fields, value.Field{Name: name, Enc: now[name]})
-	}
+	fields := lists.Map(slices.Sorted(maps.Keys(now)), func(name string) value.Field { return value.Field{Name: name, Enc: now[name]} })
 	stored, err := table.AppendRow(nil, fields)
 	if err != nil {
 		return nil, p.refuse(row, c, doesNotFit)

@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/lock"
 	"aergo/repo/ref"
 	"aergo/repo/state"
@@ -113,10 +114,7 @@ func (c *Change) lockRows(ctx context.Context, op string) error {
 	if g == nil || op == "seal" || op == RepairOp || c.Delegated {
 		return nil
 	}
-	var names []ref.Name
-	for _, e := range c.Branches {
-		names = append(names, cmp.Or(e.Old.Name, e.New.Name))
-	}
+	names := lists.Map(c.Branches, func(e RefEdit[ref.Branch]) ref.Name { return cmp.Or(e.Old.Name, e.New.Name) })
 	for _, p := range c.Pools {
 		names = append(names, p.Branch)
 	}

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/setback"
@@ -342,10 +343,7 @@ func (c *rightsCheck) remember(ctx context.Context) error {
 	if last := len(c.sightings) - 1; last >= 0 && newest.Branch.IsZero() { // it is the same chain, or they would be listed
 		newest.Branch = c.sightings[last].Branch
 	}
-	var list []plumbing.Sighting
-	for _, l := range c.losses {
-		list = append(list, l.Sighting)
-	}
+	list := lists.Map(c.losses, func(l loss) plumbing.Sighting { return l.Sighting })
 	list = append(list, newest)
 
 	l, err := c.repo.Ledger(ctx)

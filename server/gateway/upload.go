@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -22,11 +23,10 @@ func (v *Visit) joinUploads() (Answer, error) {
 	if err := json.NewDecoder(v.req.Body).Decode(&parts); err != nil || len(parts) == 0 {
 		return Answer{}, UsageError("the body must be a JSON array of the answers from upload")
 	}
-	readers := make([]io.Reader, len(parts))
-	for i, p := range parts {
-		readers[i] = NewFileReader(v.sendCtx, v.repo, object.FileRef{SizeBytes: p.Size, Hash: p.Hash})
+	open := func(p uploadedJSON) io.Reader {
+		return NewFileReader(v.sendCtx, v.repo, object.FileRef{SizeBytes: p.Size, Hash: p.Hash})
 	}
-	return v.store(io.MultiReader(readers...))
+	return v.store(io.MultiReader(lists.Map(parts, open)...))
 }
 
 func (v *Visit) store(from io.Reader) (Answer, error) {

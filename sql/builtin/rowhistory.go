@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
@@ -211,10 +212,7 @@ func (h *rowHistory) pairColumns(olds, news []rowColumn) {
 
 // dropAmbiguousKeys leaves out a key column whose plain name is that of another column of the result.
 func (h *rowHistory) dropAmbiguousKeys(own []Column) {
-	isTaken := map[string]bool{}
-	for _, c := range own {
-		isTaken[c.Name] = true
-	}
+	isTaken := lists.Set(own, func(c Column) string { return c.Name })
 	for _, c := range h.columns {
 		if c.side != eitherSide {
 			isTaken[strings.ToLower(c.title)] = true

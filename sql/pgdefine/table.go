@@ -137,11 +137,8 @@ func hiddenKey() pgschema.Column {
 func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
 	e.withRows(func(source *pgtable.Database) {
 		plan := must(source.Compile(&pgparse.Statement{Query: c.Query}, nil))
-		var columns []pgschema.Column
-		for _, col := range renameColumns(plan.Columns, c.ColumnNames) {
-			columns = append(columns, e.newColumn(col.Name, col.Type, col.Mod))
-		}
-		e.declareKeyless(columns)
+		declare := func(col pgquery.Column) pgschema.Column { return e.newColumn(col.Name, col.Type, col.Mod) }
+		e.declareKeyless(lists.Map(renameColumns(plan.Columns, c.ColumnNames), declare))
 		e.req.Key = e.t.Names(e.t.Key)
 		e.save()
 		if c.HasNoData {

@@ -134,11 +134,9 @@ type stateRow struct {
 // scan returns up to limit rows with keys in [start, stop). Like list, it may return fewer.
 func (c *contract) scan(ctx context.Context, start, stop string, limit int) ([]stateRow, error) {
 	found, err := c.list(ctx, "scan", 3, limit, encodeText(start), encodeText(stop))
-	rows := make([]stateRow, len(found))
-	for i, r := range found {
-		rows[i] = stateRow{key: string(contentOf(r[0])), value: contentOf(r[1]), version: string(contentOf(r[2]))}
-	}
-	return rows, err
+	return lists.Map(found, func(r [][]byte) stateRow {
+		return stateRow{key: string(contentOf(r[0])), value: contentOf(r[1]), version: string(contentOf(r[2]))}
+	}), err
 }
 
 // heightOf returns the height of the block that has applied a transaction.

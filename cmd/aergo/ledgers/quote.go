@@ -161,9 +161,7 @@ func quotedShape(ctx context.Context, c *links.Client, q links.QuoteResult) (Quo
 		Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: timeFromMillis(q.TimeMillis), Neighbours: q.Neighbours,
 		Complete: q.IsComplete && len(q.Splits) == 0,
 	}
-	for _, s := range q.Splits {
-		out.Splits = append(out.Splits, SplitOffJSON(s))
-	}
+	out.Splits = lists.Map(q.Splits, func(s link.Split) SplitOffJSON { return SplitOffJSON(s) })
 	asked := map[string][]lang.Value{}
 	for _, key := range q.Keys {
 		asked[link.KeyOf(key).String()] = key

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -20,10 +21,7 @@ Clones then rely on your signature for the commits that the erasures cover.`,
 		Example: "  aergo directory confirm erased-3f2a9c1e",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			var req repo.DirectoryChange
-			for _, name := range args {
-				req.Confirms = append(req.Confirms, ref.Name(name))
-			}
+			req := repo.DirectoryChange{Confirms: lists.Map(args, func(name string) ref.Name { return ref.Name(name) })}
 			return a.changeDirectoryOf(ctx, r, req, "Confirmed "+strings.Join(args, ", "))
 		}),
 	}

@@ -11,6 +11,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/sql/builtin"
@@ -164,11 +165,9 @@ func printer(out *ui.Results, found *warnings) func(repo.QueryRow) error {
 			return nil
 		}
 		if row.Columns != nil {
-			columns := make([]ui.Column, len(row.Columns))
-			for i, c := range row.Columns {
-				columns[i] = ui.Column{Title: c.Name, Right: c.Type == value.TypeInteger || c.Type == value.TypeDecimal}
-			}
-			return out.Begin(columns)
+			return out.Begin(lists.Map(row.Columns, func(c repo.QueryColumn) ui.Column {
+				return ui.Column{Title: c.Name, Right: c.Type == value.TypeInteger || c.Type == value.TypeDecimal}
+			}))
 		}
 		cells = cells[:0]
 		for i := range row.Values {

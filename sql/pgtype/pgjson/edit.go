@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 )
 
@@ -137,10 +138,7 @@ func (n *Node) filter(keeps func(i int) bool) *Node {
 
 // Without drops keys from an object, or strings from an array.
 func (n *Node) Without(texts []string) *Node {
-	isDropped := map[string]bool{}
-	for _, text := range texts {
-		isDropped[text] = true
-	}
+	isDropped := lists.SetOf(texts)
 	return n.filter(func(i int) bool {
 		if n.Kind == Object {
 			return !isDropped[n.Keys[i]]
