@@ -20,6 +20,9 @@ type cachingSigner struct {
 }
 
 func (r cachingSigner) Sign(d key.Domain, lineage, id object.Hash) key.Signature {
+	if d == hashchain.Domain { // hash chains sign one ID for two lineages, on two goroutines
+		return r.Private.Sign(d, lineage, id)
+	}
 	if _, known := r.signed[id]; !known {
 		r.signed[id] = r.Private.Sign(d, lineage, id)
 	}
