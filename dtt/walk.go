@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"iter"
 	"strings"
-
-	"aergo/internal/lists"
 )
 
 // Node is a read-only handle to a node of a Tree. The zero Node is an empty leaf.
@@ -98,7 +96,10 @@ func (n Node) write(b *strings.Builder) {
 	case Parallel:
 		b.WriteString("P(")
 	case Cut:
-		units := lists.Map(n.Claims(), func(c Claim) Unit { return c.Unit })
+		units := make([]Unit, 0, len(n.Claims()))
+		for _, c := range n.Claims() {
+			units = append(units, c.Unit)
+		}
 		fmt.Fprintf(b, "C%d(", units)
 	}
 	first := true
