@@ -150,7 +150,10 @@ func TestOmittedRowsCountForAColumn(t *testing.T) {
 		text += fmt.Sprintf("%s,%d,%d,%d\n", name, n, n, c)
 	}
 	l, _ := newKeylessLedger(t, &dialects[0], smallPieces, []byte(text))
-	for row, want := range map[string]string{"nbhaa,-1,-1,-1": "Added:1 Changed:0 Removed:1", "other,-1,1700,0": "Added:0 Changed:1 Removed:0"} {
+	for row, want := range map[string]string{
+		"nbhaa,-1,-1,-1":  "Added:1 Changed:0 Removed:1",
+		"other,-1,1700,0": "Added:0 Changed:1 Removed:0",
+	} {
 		l.save([]byte(strings.Replace(text, "nbhaa,1700,1700,0", row, 1)))
 		l.wantStatus(want)
 	}

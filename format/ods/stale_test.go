@@ -21,7 +21,8 @@ func TestNoResultOutsideTheTablesOutlivesItsInput(t *testing.T) {
 	rows, opt := readSorted(t, before, 3)
 	var changes []format.Change
 	must.Do(t, rows.Each(func(_ int, tuple, _ []byte) error {
-		changes = append(changes, format.Change{Tuple: bytes.Clone(tuple), Fields: []format.FieldChange{{Name: "n", After: value.AppendUint(nil, 5)}}})
+		fields := []format.FieldChange{{Name: "n", After: value.AppendUint(nil, 5)}}
+		changes = append(changes, format.Change{Tuple: bytes.Clone(tuple), Fields: fields})
 		return nil
 	}))
 

@@ -23,7 +23,8 @@ func TestNoResultOutsideTheTablesOutlivesItsInput(t *testing.T) {
 	must.Do(t, rows.Sort())
 	var changes []format.Change
 	must.Do(t, rows.Each(func(_ int, tuple, _ []byte) error {
-		changes = append(changes, format.Change{Tuple: bytes.Clone(tuple), Fields: []format.FieldChange{{Name: "n", After: value.AppendUint(nil, 5)}}})
+		fields := []format.FieldChange{{Name: "n", After: value.AppendUint(nil, 5)}}
+		changes = append(changes, format.Change{Tuple: bytes.Clone(tuple), Fields: fields})
 		return nil
 	}))
 

@@ -120,13 +120,13 @@ func (p *planner) joinSides(defined map[string]bool) {
 	}
 }
 
-// join is joinSides for op, the only operation of in and the only incoming one on its row.
-func (in *incomingTx) join(op *operation.Op, t plainTable) {
-	row := in.rows[0]
+// join is joinSides for op, the only operation of t and the only incoming one on its row.
+func (t *incomingTx) join(op *operation.Op, table plainTable) {
+	row := t.rows[0]
 	if isPlainPut(op) && row.ours == nil {
-		in.needsNoTrial = t.isPlain(in.tx, in.dict)
+		t.needsNoTrial = table.isPlain(t.tx, t.dict)
 		// A put of several fields is applied even if some have their new values already.
-		row.isUnread, row.isWritten = in.needsNoTrial && len(op.Fields) == 1, true
+		row.isUnread, row.isWritten = t.needsNoTrial && len(op.Fields) == 1, true
 	} else if isPlainPut(op) {
 		row.isUnread = slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
 			ours := row.ours.written(f.Name)
