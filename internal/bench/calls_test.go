@@ -29,8 +29,7 @@ const (
 
 const callsMethod = "[Each call](../internal/bench/calls_test.go) computes the 360 months of a loan, or sends an ERC-20 token in a signed " +
 	"transaction of Ethereum. The calls share no rows.\n" +
-	"Each time is the best of %d, confined by `taskset`. The transfers need `aergo-evm` in PATH, and the last two columns " +
-	"an earlier program in AERGO_EARLIER.\n\n" +
+	"Each time is the best of %d, confined by `taskset`. The transfers need `aergo-evm` in PATH.\n\n" +
 	"*The tree's part* is for a validator of the block that the job has made: the time if its tree runs in sequence, over the usual time.\n" +
 	"A loop over a call's arguments is [computed while its rows are predicted](spec/transaction-tree.md#a-call-runs-once), " +
 	"and a merge's calls while it is planned.\n" +
