@@ -34,6 +34,7 @@ var neverProtected = map[string]string{
 	"commit_replaced_node": "delegates run its repository; long/proposals_network protects one",
 	"network_free_start":   "delegates run its repository; long/proposals_network protects one",
 	"network_schemas":      "delegates run its repository; long/proposals_network protects one",
+	"release_eighth_host":  "delegates run one of its repositories, and the other is protected already",
 
 	"outdated_unasked":   "its repository awaits an upgrade, and takes no rule",
 	"upgrade_team":       "its repository awaits an upgrade, and takes no rule",

@@ -47,6 +47,9 @@ func TestStoredRepositoriesUpgradeWithoutLoss(t *testing.T) {
 			d.wantWork(before)
 			d.must("verify", "--all")
 
+			if r.name() == "eighth/job" {
+				return // its token has ended, so it only reads
+			}
 			if r.config.Partial != nil {
 				if len(r.config.Partial.Tables) > 0 {
 					return // a filtered clone only reads
