@@ -296,6 +296,9 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 				name, home.Lineage.Short(), h.Lineage.Short()),
 		}
 	}
+	if home.Rotates && h.Max == oldestVersion { // it would take the Directory for damaged
+		return nil, name, fmt.Errorf("%w: the client runs aergo 0.7, and the network of %q needs 0.8 or later", ErrVersion, name)
+	}
 	w.version = min(h.Max, Version)
 	return r, name, w.send(&welcome{Version: w.version, Home: home})
 }

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -132,6 +133,28 @@ func TestEncryptionIsStatedToClientsThatKnowIt(t *testing.T) {
 			t.Errorf("in version %d, IsEncrypted is %t", version, d.IsEncrypted)
 		}
 	}
+}
+
+// rotating is a repository whose network has rotating leaders.
+type rotating struct{ Repository }
+
+func (r rotating) Home(ctx context.Context) (repo.Home, error) {
+	home, err := r.Repository.Home(ctx)
+	home.Rotates = true
+	return home, err
+}
+
+func TestRotatingLeadersAreRefusedToClientsThatLackThem(t *testing.T) {
+	w := newWorld(t)
+	w.init("up", "ada")
+	w.wrapRepository("up", func(r Repository) Repository { return rotating{r} })
+	w.greetAs(Version)
+
+	s, err := w.dial("bob")(t.Context())
+	must.Do(t, err)
+	defer s.Close()
+	_, err = call[*welcome](newWire(s, Timeouts{}, limits{}), &hello{Min: 1, Max: oldestVersion, Repository: "up"})
+	wantVersionError(t, err, "the client runs aergo 0.7", "0.8 or later")
 }
 
 func TestClientAcceptsAServerOfTheOldestVersion(t *testing.T) {

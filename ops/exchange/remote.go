@@ -148,6 +148,8 @@ type Walk struct {
 type Home struct {
 	Directory object.Hash
 	Lineage   object.Hash
+	// Rotates says that the Directory has the setting rotating_leaders. It is not sent to other machines.
+	Rotates bool `json:",omitempty"`
 }
 
 // RemoteRefs are the branches and tags of another repository.

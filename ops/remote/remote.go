@@ -261,7 +261,8 @@ func (v Service) Home(ctx context.Context) (exchange.Home, error) {
 	if err != nil {
 		return exchange.Home{}, err
 	}
-	return exchange.Home{Directory: l.Directory.ID, Lineage: l.Directory.Lineage}, nil
+	n := l.Directory.Network()
+	return exchange.Home{Directory: l.Directory.ID, Lineage: l.Directory.Lineage, Rotates: n != nil && n.RotatingLeaders}, nil
 }
 
 // Offer returns the branches and tags for another repository, and records the branches as published.
