@@ -38,21 +38,8 @@ func (v *visit) sign(address wire.Address, digest wire.Hash) (any, error) {
 	return wire.Bytes(signature[:]), nil
 }
 
-// signMessage returns a JSON-RPC method that signs a message. Ethereum has two such methods, which differ in
-// whether the address or the message is the first parameter.
-func signMessage(addressFirst bool) method {
-	return func(v *visit, p jsonrpc.Params) (any, error) {
-		var address wire.Address
-		var message wire.Bytes
-		into := []any{&message, &address}
-		if addressFirst {
-			slices.Reverse(into)
-		}
-		if err := p.Read(2, into...); err != nil {
-			return nil, err
-		}
-		return v.sign(address, wallet.MessageDigest(message))
-	}
+func (v *visit) signMessage(address wire.Address, message wire.Bytes) (any, error) {
+	return v.sign(address, wallet.MessageDigest(message))
 }
 
 func (v *visit) signTypedData(p jsonrpc.Params) (any, error) {
@@ -77,23 +64,15 @@ func (v *visit) signTypedData(p jsonrpc.Params) (any, error) {
 type allAddresses struct{}
 
 func impersonate(on bool) method {
-	return func(v *visit, p jsonrpc.Params) (any, error) {
-		var address wire.Address
-		err := p.Read(1, &address)
-		if err == nil {
-			v.dev.impersonated.Store(address, on)
-		}
-		return true, err
-	}
+	return takes1(func(v *visit, address wire.Address) (any, error) {
+		v.dev.impersonated.Store(address, on)
+		return true, nil
+	})
 }
 
-func (v *visit) impersonateAll(p jsonrpc.Params) (any, error) {
-	var on bool
-	err := p.Read(1, &on)
-	if err == nil {
-		v.dev.impersonated.Store(allAddresses{}, on)
-	}
-	return nil, err
+func (v *visit) impersonateAll(on bool) (any, error) {
+	v.dev.impersonated.Store(allAddresses{}, on)
+	return nil, nil
 }
 
 func (d *devState) impersonates(address wire.Address) bool {
@@ -104,9 +83,8 @@ func (d *devState) impersonates(address wire.Address) bool {
 
 // sendTransaction signs and sends a transaction. For an impersonated account, whose key the server lacks, it
 // calls the EVM contract's function send_as instead, and the block records that call.
-func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
-	var d txArgs
-	if err := cmp.Or(p.Read(1, &d), d.check()); err != nil {
+func (v *visit) sendTransaction(d txArgs) (any, error) {
+	if err := d.check(); err != nil {
 		return nil, err
 	}
 	a, unknown := v.signer(d.From)

@@ -7,7 +7,6 @@ import (
 	"aergo/branch"
 	"aergo/contract/evm/wire"
 	"aergo/internal/lists"
-	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
 )
 
@@ -29,13 +28,7 @@ func (v *visit) withBlock(n blockName, fn func(b branch.Block, all []*receipts.R
 	})
 }
 
-func (v *visit) getBlock(p jsonrpc.Params) (any, error) {
-	var n blockName
-	var isFull bool
-	if err := p.Read(1, &n, &isFull); err != nil {
-		return nil, err
-	}
-
+func (v *visit) getBlock(n blockName, isFull bool) (any, error) {
 	return v.withBlock(n, func(b branch.Block, all []*receipts.Receipt) (any, error) {
 		out, err := v.headerOf(b, all)
 		if err != nil {
@@ -56,13 +49,9 @@ func (v *visit) getBlock(p jsonrpc.Params) (any, error) {
 // blockMethod returns a method that takes a block as its only parameter, and applies fn to the block's
 // receipts.
 func blockMethod(fn func(all []*receipts.Receipt) any) method {
-	return func(v *visit, p jsonrpc.Params) (any, error) {
-		var n blockName
-		if err := p.Read(1, &n); err != nil {
-			return nil, err
-		}
+	return takes1(func(v *visit, n blockName) (any, error) {
 		return v.withBlock(n, func(_ branch.Block, all []*receipts.Receipt) (any, error) { return fn(all), nil })
-	}
+	})
 }
 
 func countOf(all []*receipts.Receipt) any { return wire.Uint(len(all)) }
@@ -71,13 +60,7 @@ func receiptsOf(all []*receipts.Receipt) any {
 	return lists.Map(all, receiptOf)
 }
 
-func (v *visit) getTransactionByIndex(p jsonrpc.Params) (any, error) {
-	var n blockName
-	var index wire.Uint
-	if err := p.Read(2, &n, &index); err != nil {
-		return nil, err
-	}
-
+func (v *visit) getTransactionByIndex(n blockName, index wire.Uint) (any, error) {
 	return withChain(v, func(c *receipts.Chain, head branch.Block) (any, error) {
 		b, err := v.findBlock(c, head, n)
 		if b == nil || err != nil {
@@ -94,17 +77,13 @@ func (v *visit) getTransactionByIndex(p jsonrpc.Params) (any, error) {
 // transactionMethod returns a method whose one parameter is the hash of a transaction. It answers with null
 // if the branch does not have it.
 func transactionMethod(fn func(r *receipts.Receipt) any) method {
-	return func(v *visit, p jsonrpc.Params) (any, error) {
-		var hash wire.Hash
-		if err := p.Read(1, &hash); err != nil {
-			return nil, err
-		}
+	return takes1(func(v *visit, hash wire.Hash) (any, error) {
 		r, err := withChain(v, func(c *receipts.Chain, _ branch.Block) (*receipts.Receipt, error) { return c.Find(hash) })
 		if r == nil || err != nil {
 			return nil, err
 		}
 		return fn(r), nil
-	}
+	})
 }
 
 // headerOf returns a block's header in Ethereum's format. The hashes are aergo's, so Ethereum proofs cannot

@@ -1,7 +1,6 @@
 package ethereum
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,27 +49,27 @@ func developmentMethods() map[string]method {
 	return map[string]method{
 		"eth_accounts":         (*visit).accounts,
 		"eth_requestAccounts":  (*visit).accounts,
-		"eth_sendTransaction":  (*visit).sendTransaction,
-		"eth_sign":             signMessage(true),
-		"personal_sign":        signMessage(false),
+		"eth_sendTransaction":  takes1((*visit).sendTransaction),
+		"eth_sign":             takes2(2, (*visit).signMessage),
+		"personal_sign":        takes2(2, func(v *visit, message wire.Bytes, by wire.Address) (any, error) { return v.signMessage(by, message) }),
 		"eth_signTypedData_v4": (*visit).signTypedData,
 
 		"impersonateAccount":       impersonate(true),
 		"stopImpersonatingAccount": impersonate(false),
-		"autoImpersonateAccount":   (*visit).impersonateAll,
+		"autoImpersonateAccount":   takes1((*visit).impersonateAll),
 
 		"snapshot": (*visit).snapshot,
-		"revert":   (*visit).revert,
+		"revert":   takes1((*visit).revert),
 
 		"getAutomine":           constantMethod(true),
 		"mine":                  (*visit).mineBlocks,
-		"increaseTime":          (*visit).increaseTime,
-		"setNextBlockTimestamp": (*visit).setNextTime,
+		"increaseTime":          takes1((*visit).increaseTime),
+		"setNextBlockTimestamp": takes1(func(v *visit, at wire.Uint) (any, error) { return nil, v.planNextTime(at) }),
 
 		"setBalance":   setterMethod[wire.Big]("set_balance"),
 		"setNonce":     setterMethod[wire.Uint]("set_nonce"),
 		"setCode":      setterMethod[wire.Bytes]("set_code"),
-		"setStorageAt": (*visit).setStorage,
+		"setStorageAt": takes3(3, (*visit).setStorage),
 	}
 }
 
@@ -192,18 +191,9 @@ func (v *visit) planNextTime(at wire.Uint) error {
 	return nil
 }
 
-func (v *visit) setNextTime(p jsonrpc.Params) (any, error) {
-	var at wire.Uint
-	if err := p.Read(1, &at); err != nil {
-		return nil, err
-	}
-	return nil, v.planNextTime(at)
-}
-
-func (v *visit) increaseTime(p jsonrpc.Params) (any, error) {
-	var by wire.Uint
+func (v *visit) increaseTime(by wire.Uint) (any, error) {
 	_, next, err := v.times()
-	if err := cmp.Or(p.Read(1, &by), err); err != nil || by == 0 {
+	if err != nil || by == 0 {
 		return 0, err
 	}
 	return uint64(by), v.planNextTime(next + min(by, maxSeconds))
@@ -239,22 +229,10 @@ func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
 // setterMethod returns a JSON-RPC method that passes its two parameters, an address and a value, to the named
 // function of the EVM contract.
 func setterMethod[T any](function string) method {
-	return func(v *visit, p jsonrpc.Params) (any, error) {
-		var address wire.Address
-		var to T
-		if err := p.Read(2, &address, &to); err != nil {
-			return nil, err
-		}
-		return v.set(callOf(function, address, to))
-	}
+	return takes2(2, func(v *visit, address wire.Address, to T) (any, error) { return v.set(callOf(function, address, to)) })
 }
 
-func (v *visit) setStorage(p jsonrpc.Params) (any, error) {
-	var address wire.Address
-	var slot, to wire.Big
-	if err := p.Read(3, &address, &slot, &to); err != nil {
-		return nil, err
-	}
+func (v *visit) setStorage(address wire.Address, slot, to wire.Big) (any, error) {
 	return v.set(callOf("set_storage", address, wordText(slot), wordText(to)))
 }
 

@@ -85,15 +85,10 @@ func (n *blockName) heightOr(other uint64) uint64 {
 	return uint64(*n.height)
 }
 
-func (v *visit) getLogs(p jsonrpc.Params) (any, error) {
-	var q logQuery
-	if err := cmp.Or(p.Read(1, &q), q.check()); err != nil {
+func (v *visit) getLogs(q logQuery) (any, error) {
+	if err := q.check(); err != nil {
 		return nil, err
 	}
-	return v.logs(q)
-}
-
-func (v *visit) logs(q logQuery) ([]receipts.Log, error) {
 	return withChain(v, func(c *receipts.Chain, head branch.Block) ([]receipts.Log, error) {
 		b, err := v.findBlock(c, head, blockName{hash: q.BlockHash})
 		if b == nil || err != nil {
@@ -283,16 +278,12 @@ func (fs *filters) add(f *filter) (id string, err error) {
 
 // withFilter returns a method whose one parameter is the id of a filter.
 func withFilter(fn func(v *visit, w *watch) (any, error)) method {
-	return func(v *visit, p jsonrpc.Params) (any, error) {
-		var id string
-		if err := p.Read(1, &id); err != nil {
-			return nil, err
-		}
+	return takes1(func(v *visit, id string) (any, error) {
 		if f := v.filters.lookup(id, v.endpoint, false); f != nil {
 			return fn(v, f.watch)
 		}
 		return nil, errRefused("filter not found")
-	}
+	})
 }
 
 func filterChanges(v *visit, w *watch) (any, error) { return v.poll(w) }
@@ -301,13 +292,11 @@ func filterLogs(v *visit, w *watch) (any, error) {
 	if w.kind != newLogs {
 		return nil, errRefused("filter not found: it is not a log filter")
 	}
-	return v.logs(w.query)
+	return v.getLogs(w.query)
 }
 
-func (v *visit) uninstallFilter(p jsonrpc.Params) (any, error) {
-	var id string
-	err := p.Read(1, &id)
-	return v.filters.lookup(id, v.endpoint, true) != nil, err
+func (v *visit) uninstallFilter(id string) (any, error) {
+	return v.filters.lookup(id, v.endpoint, true) != nil, nil
 }
 
 // lookup returns the filter with the given ID at an endpoint, or nil. It deletes the filter if remove is set,

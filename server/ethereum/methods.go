@@ -11,6 +11,42 @@ import (
 // method handles a JSON-RPC request, and returns a result to encode as JSON.
 type method func(v *visit, p jsonrpc.Params) (any, error)
 
+// takes1 returns the method that decodes one parameter, and calls fn with it.
+func takes1[A any](fn func(*visit, A) (any, error)) method {
+	return func(v *visit, p jsonrpc.Params) (any, error) {
+		var a A
+		if err := p.Read(1, &a); err != nil {
+			return nil, err
+		}
+		return fn(v, a)
+	}
+}
+
+// takes2 is takes1 for two parameters. Those after the required ones may be left out, and are then zero.
+func takes2[A, B any](required int, fn func(*visit, A, B) (any, error)) method {
+	return func(v *visit, p jsonrpc.Params) (any, error) {
+		var a A
+		var b B
+		if err := p.Read(required, &a, &b); err != nil {
+			return nil, err
+		}
+		return fn(v, a, b)
+	}
+}
+
+// takes3 is takes2 for three parameters.
+func takes3[A, B, C any](required int, fn func(*visit, A, B, C) (any, error)) method {
+	return func(v *visit, p jsonrpc.Params) (any, error) {
+		var a A
+		var b B
+		var c C
+		if err := p.Read(required, &a, &b, &c); err != nil {
+			return nil, err
+		}
+		return fn(v, a, b, c)
+	}
+}
+
 // methods returns the methods that every branch has.
 func methods() map[string]method {
 	return map[string]method{
@@ -28,36 +64,36 @@ func methods() map[string]method {
 		"eth_baseFee":              headMethod(func(s *state) any { return s.baseFee }),
 		"eth_maxPriorityFeePerGas": constantMethod(wire.Uint(0)),
 		"eth_blobBaseFee":          constantMethod(wire.Uint(1)),
-		"eth_feeHistory":           (*visit).feeHistory,
+		"eth_feeHistory":           takes3(2, (*visit).feeHistory),
 
 		"eth_getBalance":          accountMethod(func(_ *state, a account) (any, error) { return a.balance, nil }),
 		"eth_getTransactionCount": accountMethod(func(_ *state, a account) (any, error) { return a.nonce, nil }),
 		"eth_getCode":             accountMethod((*state).code),
-		"eth_getStorageAt":        (*visit).getStorageAt,
+		"eth_getStorageAt":        takes3(2, (*visit).getStorageAt),
 		"eth_call":                (*visit).call,
 		"eth_estimateGas":         (*visit).estimateGas,
-		"eth_sendRawTransaction":  (*visit).sendRawTransaction,
+		"eth_sendRawTransaction":  takes1((*visit).sendRawTransaction),
 
-		"eth_getBlockByNumber":                    (*visit).getBlock,
-		"eth_getBlockByHash":                      (*visit).getBlock,
+		"eth_getBlockByNumber":                    takes2(1, (*visit).getBlock),
+		"eth_getBlockByHash":                      takes2(1, (*visit).getBlock),
 		"eth_getBlockReceipts":                    blockMethod(receiptsOf),
 		"eth_getBlockTransactionCountByNumber":    blockMethod(countOf),
 		"eth_getBlockTransactionCountByHash":      blockMethod(countOf),
-		"eth_getTransactionByBlockNumberAndIndex": (*visit).getTransactionByIndex,
-		"eth_getTransactionByBlockHashAndIndex":   (*visit).getTransactionByIndex,
+		"eth_getTransactionByBlockNumberAndIndex": takes2(2, (*visit).getTransactionByIndex),
+		"eth_getTransactionByBlockHashAndIndex":   takes2(2, (*visit).getTransactionByIndex),
 		"eth_getTransactionByHash":                transactionMethod(transactionOf),
 		"eth_getRawTransactionByHash":             transactionMethod(rawOf),
 		"eth_getTransactionReceipt":               transactionMethod(receiptOf),
 
-		"eth_getLogs":                     (*visit).getLogs,
+		"eth_getLogs":                     takes1((*visit).getLogs),
 		"eth_newFilter":                   newFilter(newLogs),
 		"eth_newBlockFilter":              newFilter(newHashes),
 		"eth_newPendingTransactionFilter": newFilter(newTransactions),
 		"eth_getFilterChanges":            withFilter(filterChanges),
 		"eth_getFilterLogs":               withFilter(filterLogs),
-		"eth_uninstallFilter":             (*visit).uninstallFilter,
-		"eth_subscribe":                   (*visit).subscribe,
-		"eth_unsubscribe":                 (*visit).unsubscribe,
+		"eth_uninstallFilter":             takes1((*visit).uninstallFilter),
+		"eth_subscribe":                   takes2(1, (*visit).subscribe),
+		"eth_unsubscribe":                 takes1((*visit).unsubscribe),
 	}
 }
 
@@ -110,13 +146,7 @@ func (v *visit) clientVersion(jsonrpc.Params) (any, error) {
 
 // accountMethod returns a method whose parameters are an address and a block.
 func accountMethod(fn func(s *state, a account) (any, error)) method {
-	return func(v *visit, p jsonrpc.Params) (any, error) {
-		var address wire.Address
-		var n blockName
-		if err := p.Read(1, &address, &n); err != nil {
-			return nil, err
-		}
-
+	return takes2(1, func(v *visit, address wire.Address, n blockName) (any, error) {
 		s, err := v.stateAt(n)
 		if n.isPending && err == nil {
 			s, err = v.pendingState()
@@ -129,17 +159,10 @@ func accountMethod(fn func(s *state, a account) (any, error)) method {
 			return nil, err
 		}
 		return fn(s, a)
-	}
+	})
 }
 
-func (v *visit) getStorageAt(p jsonrpc.Params) (any, error) {
-	var address wire.Address
-	var slot wire.Big
-	var n blockName
-	if err := p.Read(2, &address, &slot, &n); err != nil {
-		return nil, err
-	}
-
+func (v *visit) getStorageAt(address wire.Address, slot wire.Big, n blockName) (any, error) {
 	s, err := v.stateAt(n)
 	if err != nil {
 		return nil, err
@@ -152,13 +175,7 @@ const maxFeeBlocks, maxPercentiles = 1024, 100
 
 // feeHistory implements eth_feeHistory. All rewards are zero, since transactions do not compete for block
 // space.
-func (v *visit) feeHistory(p jsonrpc.Params) (any, error) {
-	var count wire.Uint
-	var n blockName
-	var percentiles []float64
-	if err := p.Read(2, &count, &n, &percentiles); err != nil {
-		return nil, err
-	}
+func (v *visit) feeHistory(count wire.Uint, n blockName, percentiles []float64) (any, error) {
 	if len(percentiles) > maxPercentiles {
 		return nil, errInvalidParams("at most %d percentiles are allowed", maxPercentiles)
 	}

@@ -22,9 +22,8 @@ import (
 // How long a transaction waits for transactions with lower nonces, and for a busy network.
 const nonceGapTimeout, busyNetworkTimeout = 5 * time.Second, 10 * time.Second
 
-func (v *visit) sendRawTransaction(p jsonrpc.Params) (any, error) {
-	var raw wire.Bytes
-	if err := cmp.Or(p.Read(1, &raw), v.checkWrite()); err != nil {
+func (v *visit) sendRawTransaction(raw wire.Bytes) (any, error) {
+	if err := v.checkWrite(); err != nil {
 		return nil, err
 	}
 	tx, err := wire.Decode(raw)

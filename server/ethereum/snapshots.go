@@ -56,11 +56,7 @@ func (v *visit) snapshot(jsonrpc.Params) (any, error) {
 
 // revert moves the branch back to a snapshot, and deletes that snapshot and all later ones. It returns false
 // if there is no such snapshot. Blocks that a remote has are not taken back.
-func (v *visit) revert(p jsonrpc.Params) (any, error) {
-	var number wire.Uint
-	if err := p.Read(1, &number); err != nil {
-		return nil, err
-	}
+func (v *visit) revert(number wire.Uint) (any, error) {
 	v.dev.mu.Lock()
 	defer v.dev.mu.Unlock()
 

@@ -134,13 +134,7 @@ func (k *socket) write(message []byte) error {
 	return nil
 }
 
-func (v *visit) subscribe(p jsonrpc.Params) (any, error) {
-	var kind string
-	var q logQuery
-	if err := p.Read(1, &kind, &q); err != nil {
-		return nil, err
-	}
-
+func (v *visit) subscribe(kind string, q logQuery) (any, error) {
 	watched, known := map[string]watchKind{"logs": newLogs, "newHeads": newHeaders, "newPendingTransactions": newTransactions}[kind]
 	switch {
 	case v.socket == nil:
@@ -160,10 +154,9 @@ func (v *visit) subscribe(p jsonrpc.Params) (any, error) {
 	return id, nil
 }
 
-func (v *visit) unsubscribe(p jsonrpc.Params) (any, error) {
-	var id string
-	if err := p.Read(1, &id); err != nil || v.socket == nil || v.socket.subscriptions[id] == nil {
-		return false, err
+func (v *visit) unsubscribe(id string) (any, error) {
+	if v.socket == nil || v.socket.subscriptions[id] == nil {
+		return false, nil
 	}
 	delete(v.socket.subscriptions, id)
 	return true, nil
