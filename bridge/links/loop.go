@@ -9,6 +9,7 @@ import (
 
 	"aergo/contract/link"
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 )
 
 // Task is work that is done for a link whenever its ledger may have changed.
@@ -60,11 +61,8 @@ func (p *Loop) Run(ctx context.Context, only ...string) {
 			}
 		}
 
-		select {
-		case <-p.Changed:
+		if wake.Await(ctx, p.Changed, retryInterval) {
 			_ = backoff.Sleep(ctx, pollInterval/5) // debounce, since a busy repository changes constantly
-		case <-time.After(retryInterval):
-		case <-ctx.Done():
 		}
 	}
 }

@@ -1,7 +1,11 @@
 // Package wake lets goroutines wait for the next change of something.
 package wake
 
-import "sync"
+import (
+	"context"
+	"sync"
+	"time"
+)
 
 // Signal wakes every goroutine that waits for it. The zero value is ready.
 type Signal struct {
@@ -27,4 +31,24 @@ func (s *Signal) Raise() {
 		close(s.raised)
 		s.raised = nil
 	}
+}
+
+// Ring wakes the loop that waits on bell, a channel with room for one token. It does not block: a busy loop
+// finds the token later.
+func Ring(bell chan<- struct{}) {
+	select {
+	case bell <- struct{}{}:
+	default: // the loop has not taken the last token yet
+	}
+}
+
+// Await waits until bell rings, the pause is over, or ctx is done. It reports whether the bell has rung.
+func Await(ctx context.Context, bell <-chan struct{}, pause time.Duration) bool {
+	select {
+	case <-bell:
+		return true
+	case <-time.After(pause):
+	case <-ctx.Done():
+	}
+	return false
 }

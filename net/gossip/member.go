@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 	"aergo/net/peer"
 )
 
@@ -30,7 +31,7 @@ type member struct {
 	leave        context.CancelFunc
 	queue        *queue
 	limiter      *rateLimiter
-	wake         chan struct{} // receives a value when a new attempt to connect may succeed
+	retry        chan struct{} // receives a value when a new attempt to connect may succeed
 	requestSlots chan struct{} // limits the member's concurrent requests
 
 	serving sync.Mutex // held while a stream of the member is served
@@ -60,7 +61,7 @@ type answer struct {
 func (n *Net) newMember(spec Member) *member {
 	m := &member{
 		net: n, id: spec.ID, addresses: slices.Clone(spec.Addresses), queue: newQueue(n.limits), limiter: newRateLimiter(n.limits, time.Now()),
-		wake: make(chan struct{}, 1), requestSlots: make(chan struct{}, n.limits.Requests), pending: map[uint64]chan answer{},
+		retry: make(chan struct{}, 1), requestSlots: make(chan struct{}, n.limits.Requests), pending: map[uint64]chan answer{},
 	}
 	m.ctx, m.leave = context.WithCancel(n.ctx)
 	return m
@@ -73,7 +74,7 @@ func (m *member) setAddresses(addresses []string) {
 	m.addresses = slices.Clone(addresses)
 	m.mu.Unlock()
 	if changed {
-		m.retryNow()
+		wake.Ring(m.retry)
 	}
 }
 
@@ -98,9 +99,6 @@ func (m *member) isPresent(now time.Time) bool {
 	return now.UnixNano()-m.lastMessageAt.Load() < int64(presenceWindow) && m.isConnected()
 }
 
-// retryNow cuts short the backoff before the next connection attempt.
-func (m *member) retryNow() { signal(m.wake) }
-
 func (m *member) state(now time.Time) State {
 	score, muted := m.limiter.status(now)
 	m.mu.Lock()
@@ -122,15 +120,10 @@ func (m *member) run() {
 		wait := backoff.Delay(firstRetry, lastRetry, retries)
 		m.net.log.Debug("cannot open a stream to a member", "network", m.net.name, "peer", string(m.id), "error", err, "retry", wait)
 		// Jitter, since other nodes may have lost their streams at the same time.
-		timer := time.NewTimer(backoff.Jitter(wait))
-		select {
-		case <-timer.C:
-			retries++
-		case <-m.wake:
+		retries++
+		if wake.Await(m.ctx, m.retry, backoff.Jitter(wait)) {
 			retries = 0
-		case <-m.ctx.Done():
 		}
-		timer.Stop()
 	}
 }
 

@@ -3,6 +3,8 @@ package gossip
 import (
 	"sync"
 	"time"
+
+	"aergo/internal/wake"
 )
 
 // queue holds the frames that wait to be sent to a member. Messages expire, and the oldest are dropped if the
@@ -24,14 +26,6 @@ type queuedFrame struct {
 
 func newQueue(l Limits) *queue { return &queue{limits: l, ready: make(chan struct{}, 1)} }
 
-// signal puts a value into c, unless one is waiting there.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // push adds a message, and drops the oldest ones if the queue is full.
 func (q *queue) push(f frame, now time.Time) {
 	q.mu.Lock()
@@ -41,7 +35,7 @@ func (q *queue) push(f frame, now time.Time) {
 		q.drop()
 	}
 	q.mu.Unlock()
-	signal(q.ready)
+	wake.Ring(q.ready)
 }
 
 // drop removes the oldest message. The caller holds the lock.
@@ -59,7 +53,7 @@ func (q *queue) pushUrgent(f frame) bool {
 		return false
 	}
 	q.urgent = append(q.urgent, f)
-	signal(q.ready)
+	wake.Ring(q.ready)
 	return true
 }
 

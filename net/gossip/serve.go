@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 	"aergo/net/peer"
 )
 
@@ -108,7 +109,7 @@ func (c *inboundStream) serve(ctx context.Context) error {
 			return err
 		}
 		if first {
-			m.retryNow() // the member is online
+			wake.Ring(m.retry) // the member is online
 			m.net.topic.AddPeer(m.id)
 		}
 		wait, accepted := m.limiter.admit(time.Now(), 1, headerBytes+len(f.data))

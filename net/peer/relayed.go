@@ -17,6 +17,7 @@ import (
 
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
+	"aergo/internal/wake"
 )
 
 // The intervals at which a host renews its reservation at a relay, and retries a failed one.
@@ -81,10 +82,7 @@ func (h *Host) keepReservation(relay Address, p libpeer.ID) {
 	lost := make(chan struct{}, 1)
 	h.net.Notify(&network.NotifyBundle{DisconnectedF: func(_ network.Network, c network.Conn) {
 		if c.RemotePeer() == p {
-			select {
-			case lost <- struct{}{}:
-			default:
-			}
+			wake.Ring(lost)
 		}
 	}})
 
@@ -106,11 +104,8 @@ func (h *Host) keepReservation(relay Address, p libpeer.ID) {
 			continue
 		}
 		failures = 0
-		select {
-		case <-lost:
+		if wake.Await(h.ctx, lost, max(time.Second, min(renewEvery, time.Until(granted.Expiration)/2))) {
 			_ = backoff.Sleep(h.ctx, firstReserveRetry)
-		case <-time.After(max(time.Second, min(renewEvery, time.Until(granted.Expiration)/2))):
-		case <-h.ctx.Done():
 		}
 	}
 }

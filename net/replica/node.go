@@ -19,6 +19,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/consensus/term"
+	"aergo/internal/backoff"
 	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/internal/wake"
@@ -485,12 +486,7 @@ const repeatSlots = 16
 
 func (n *Node) repeatSubmissions(ctx context.Context) {
 	var oldest []byte // the oldest open batch at the previous check
-	for {
-		select {
-		case <-time.After(repeatSlots * n.slotDuration()):
-		case <-ctx.Done():
-			return
-		}
+	for backoff.Sleep(ctx, repeatSlots*n.slotDuration()) == nil {
 		n.yield("repeat")
 		if !n.hasOpenSubmissions.Load() {
 			continue

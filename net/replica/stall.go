@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/repo"
 )
 
@@ -34,15 +35,7 @@ func untilStalled(ctx context.Context, from repo.Remote, wait time.Duration) (co
 	counted, lastProgress := meter.ReceivedBytes(), time.Now()
 	go func() {
 		defer cancel()
-		ticker := time.NewTicker(wait / progressChecks)
-		defer ticker.Stop()
-
-		for time.Since(lastProgress) < wait {
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticker.C:
-			}
+		for time.Since(lastProgress) < wait && backoff.Sleep(ctx, wait/progressChecks) == nil {
 			if received := meter.ReceivedBytes(); received-counted >= minProgressBytes {
 				counted, lastProgress = received, time.Now()
 			}

@@ -3,6 +3,8 @@ package replica
 import (
 	"context"
 	"sync"
+
+	"aergo/internal/wake"
 )
 
 // worker runs slow tasks one at a time, in its own goroutine.
@@ -52,14 +54,7 @@ func (w *worker) enqueue(t task) {
 	w.mu.Lock()
 	w.queue = append(w.queue, t)
 	w.mu.Unlock()
-	w.wakeUp()
-}
-
-func (w *worker) wakeUp() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	wake.Ring(w.wake)
 }
 
 // close drops the queue and waits for the current task. The context of tasks must have been cancelled.
@@ -67,7 +62,7 @@ func (w *worker) close() {
 	w.mu.Lock()
 	w.closed = true
 	w.mu.Unlock()
-	w.wakeUp()
+	wake.Ring(w.wake)
 	if w.done != nil {
 		<-w.done
 	}

@@ -4,6 +4,8 @@ import (
 	"iter"
 	"sync"
 	"time"
+
+	"aergo/internal/wake"
 )
 
 const (
@@ -38,13 +40,6 @@ func newBatch(first []piece, maxBytes int) *batch {
 	return &batch{drained: make(chan struct{}, 1), added: make(chan struct{}, 1), maxBytes: maxBytes, queue: first}
 }
 
-func signal(to chan struct{}) {
-	select {
-	case to <- struct{}{}:
-	default: // a signal is already pending
-	}
-}
-
 // add queues an object, or returns false if the batch is closed. It blocks while the queue is full.
 func (b *batch) add(p piece) bool {
 	for {
@@ -58,7 +53,7 @@ func (b *batch) add(p piece) bool {
 		case closed:
 			return false
 		case !full:
-			signal(b.added)
+			wake.Ring(b.added)
 			return true
 		}
 		<-b.drained
@@ -70,7 +65,7 @@ func (b *batch) markDone() {
 	b.mu.Lock()
 	b.ended = true
 	b.mu.Unlock()
-	signal(b.added)
+	wake.Ring(b.added)
 }
 
 // close makes the batch reject further objects, and returns the objects that are still queued.
@@ -79,7 +74,7 @@ func (b *batch) close() []piece {
 	defer b.mu.Unlock()
 	left := b.queue
 	b.closed, b.queue, b.bytes = true, nil, 0
-	signal(b.drained)
+	wake.Ring(b.drained)
 	return left
 }
 
@@ -89,7 +84,7 @@ func (b *batch) drain() (objects []piece, more bool) {
 	defer b.mu.Unlock()
 	objects = b.queue
 	b.queue, b.bytes = nil, 0
-	signal(b.drained)
+	wake.Ring(b.drained)
 	return objects, !b.ended
 }
 

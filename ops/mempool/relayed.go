@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/lists"
+	"aergo/internal/wake"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -406,7 +407,7 @@ func (p *Pool) RelayNow() {
 	defer p.mu.Unlock()
 
 	if len(p.unrelayed) > 0 {
-		putToken(p.relayNow)
+		wake.Ring(p.relayNow)
 	}
 }
 

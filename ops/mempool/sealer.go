@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -123,16 +124,8 @@ func (p *Pool) notifyAccepted(name ref.Name, batches []*branch.AcceptedBatch) {
 		}
 	}
 	p.mu.Unlock()
-	putToken(p.accepted)
-	putToken(p.unrelayedIn)
-}
-
-// putToken wakes the loop that waits on a channel with room for one token.
-func putToken(to chan struct{}) {
-	select {
-	case to <- struct{}{}:
-	default: // the loop has not taken the last token yet
-	}
+	wake.Ring(p.accepted)
+	wake.Ring(p.unrelayedIn)
 }
 
 // awaitBatches waits until a batch is accepted. It then waits until there are enough batches for a block, or
@@ -180,7 +173,7 @@ func (p *Pool) noteAwaited(batch object.Hash) {
 		return
 	}
 	p.awaited[batch] = true
-	putToken(p.accepted)
+	wake.Ring(p.accepted)
 }
 
 func (p *Pool) areAllAwaited() bool {

@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/inbox"
 	"aergo/consensus/directorytree"
+	"aergo/internal/wake"
 	"aergo/ops/edit"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
@@ -92,7 +93,7 @@ func (p *Pool) relay(s Submission) {
 	}
 	RelayedTo(p.home).Add([]Submission{s})
 	p.unrelayed = append(p.unrelayed, s)
-	putToken(p.unrelayedIn)
+	wake.Ring(p.unrelayedIn)
 }
 
 // skippedBatch is a batch that delegates currently leave out of their blocks.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"aergo/internal/wake"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -220,9 +221,6 @@ func (h *serviceHost) markChanged(folder string) {
 		if !slices.Contains(l.changed, name) {
 			l.changed = append(l.changed, name)
 		}
-		select {
-		case l.wake <- struct{}{}:
-		default:
-		}
+		wake.Ring(l.wake)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/consensus/directory"
+	"aergo/internal/wake"
 	"aergo/net/gossip"
 	"aergo/net/peer"
 	"aergo/ops/governance"
@@ -74,10 +75,7 @@ func (m *membership) loadMembers(ctx context.Context) error {
 	if m.net != nil {
 		m.net.SetMembers(m.gossipMembers())
 	}
-	select {
-	case m.changed <- struct{}{}:
-	default: // a signal is already pending
-	}
+	wake.Ring(m.changed)
 	return nil
 }
 

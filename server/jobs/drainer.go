@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 )
 
 // A Drainer processes queues, which it knows only by their keys. Each queue that has work gets one goroutine,
@@ -33,10 +34,7 @@ func (d *Drainer[K]) Wake(key K) {
 	defer d.mu.Unlock()
 
 	if woken, ok := d.running[key]; ok {
-		select {
-		case woken <- struct{}{}:
-		default:
-		}
+		wake.Ring(woken)
 		return
 	}
 
@@ -59,11 +57,7 @@ func (d *Drainer[K]) drain(ctx context.Context, key K, woken chan struct{}) {
 			return
 		}
 
-		select {
-		case <-time.After(pause):
-		case <-woken:
-		case <-ctx.Done():
-		}
+		wake.Await(ctx, woken, pause)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"aergo/bridge/links"
 	"aergo/bridge/relay"
+	"aergo/internal/wake"
 	"aergo/repo"
 )
 
@@ -45,20 +46,13 @@ func (s *Service) watchHealth(repository string, loop *links.Loop) {
 	due, log := make(chan struct{}, 1), loop.OnResult
 	loop.OnResult = func(name string, err error) {
 		log(name, err)
-		select {
-		case due <- struct{}{}:
-		default:
-		}
+		wake.Ring(due)
 	}
 
 	s.host.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
 			s.health.set(repository, s.diagnose(ctx, repository, loop))
-			select {
-			case <-due:
-			case <-time.After(healthCheckInterval):
-			case <-ctx.Done():
-			}
+			wake.Await(ctx, due, healthCheckInterval)
 		}
 	})
 }

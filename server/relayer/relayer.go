@@ -21,6 +21,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/bridge/relay"
 	"aergo/contract/link"
+	"aergo/internal/wake"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/server/daemon/service"
@@ -137,12 +138,7 @@ func (s *Service) Start(host service.Host) error {
 		host.Go(func(ctx context.Context) { loop.Run(ctx) })
 	}
 
-	host.OnChange(func(_ context.Context, repository string) {
-		select {
-		case changes[repository] <- struct{}{}:
-		default:
-		}
-	})
+	host.OnChange(func(_ context.Context, repository string) { wake.Ring(changes[repository]) })
 	return s.startWitnesses()
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/wake"
 	"aergo/repo/object"
 )
 
@@ -117,20 +118,12 @@ func (s *uploader) newBuffer(sizeBytes int) []byte {
 // awaitBuffer waits briefly for a recycled buffer. The page faults of a newly allocated buffer would take as
 // long as uploading its content to a nearby object store.
 func (s *uploader) awaitBuffer(ctx context.Context) {
-	end := time.NewTimer(nearTime)
-	defer end.Stop()
+	end := time.Now().Add(nearTime)
 	for {
 		s.mu.Lock()
 		wait := len(s.spares) == 0 && s.allocated >= nearBuffers && s.allocated <= uploadsMax
 		s.mu.Unlock()
-		if !wait {
-			return
-		}
-		select {
-		case <-s.freed:
-		case <-end.C:
-			return
-		case <-ctx.Done():
+		if !wait || !wake.Await(ctx, s.freed, time.Until(end)) {
 			return
 		}
 	}
@@ -152,10 +145,7 @@ func (s *uploader) reuse(name string, buf []byte) {
 func (s *uploader) addSpare(buf []byte) {
 	if cap(buf) >= bufferBytes && len(s.spares) <= uploadsMax {
 		s.spares = append(s.spares, buf)
-		select {
-		case s.freed <- struct{}{}:
-		default:
-		}
+		wake.Ring(s.freed)
 	}
 }
 
