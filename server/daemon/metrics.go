@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"errors"
+	"maps"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -14,6 +15,8 @@ import (
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/daemon/service"
 )
 
 // metrics holds a daemon's Prometheus metrics, in a registry of their own.
@@ -64,20 +67,14 @@ func newMetrics(d *Daemon) *metrics {
 		gauge("aergo_postgres_connections", "Postgres clients that are logged in.", d.postgresConnections),
 		gauge("aergo_merging", "Merges in progress or waiting.", func() int { return int(d.activeMerges.Load()) }),
 		gauge("aergo_open_repositories", "Repositories that are open.", func() int { return len(d.repositories.Open()) }),
-		&ledgerCollector{d: d,
-			height: prometheus.NewDesc("aergo_branch_height",
-				"Height of each branch of the open repositories.", []string{"repository", "branch"}, nil),
-			pool: prometheus.NewDesc("aergo_pool_transactions", "Uncommitted transactions on each branch.",
-				[]string{"repository", "branch"}, nil),
-		},
-		monitor.Collector(d.networkSamples),
+		monitor.Measure(d.measureLedgers), monitor.Collector(d.networkSamples),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if d.workers != nil {
 		m.registry.MustRegister(d.workers)
 	}
 	for _, each := range d.opts.Settings.Services {
-		if own, ok := each.(prometheus.Collector); ok {
-			m.registry.MustRegister(own)
+		if own, ok := each.(service.Measured); ok {
+			m.registry.MustRegister(monitor.Measure(own.Measure))
 		}
 	}
 	return m
@@ -110,31 +107,21 @@ func outcomeLabel(err error) string {
 	return "ok"
 }
 
-// ledgerCollector collects metrics about the state of the open repositories.
-type ledgerCollector struct {
-	d            *Daemon
-	height, pool *prometheus.Desc
-}
-
-// Describe implements prometheus.Collector.
-func (l *ledgerCollector) Describe(to chan<- *prometheus.Desc) { to <- l.height; to <- l.pool }
-
 // collectTimeout limits the time that one scrape spends reading repositories.
 const collectTimeout = 5 * time.Second
 
-// Collect implements prometheus.Collector.
-func (l *ledgerCollector) Collect(to chan<- prometheus.Metric) {
+// measureLedgers reports the state of the open repositories.
+func (d *Daemon) measureLedgers(to monitor.Scrape) {
 	ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
 	defer cancel()
-	for _, name := range l.d.repositories.Open() {
-		err := l.d.repositories.Use(ctx, name, func(r *repo.Repo) error { return l.collect(ctx, to, name, r) })
-		if err != nil {
-			l.d.log.Debug("metrics", "repository", name, "error", err)
+	for _, name := range d.repositories.Open() {
+		if err := d.repositories.Use(ctx, name, func(r *repo.Repo) error { return measureLedger(ctx, to, name, r) }); err != nil {
+			d.log.Debug("metrics", "repository", name, "error", err)
 		}
 	}
 }
 
-func (l *ledgerCollector) collect(ctx context.Context, to chan<- prometheus.Metric, name string, r *repo.Repo) error {
+func measureLedger(ctx context.Context, to monitor.Scrape, name string, r *repo.Repo) error {
 	branches, _, err := r.Branches(ctx)
 	if err != nil {
 		return err
@@ -144,17 +131,18 @@ func (l *ledgerCollector) collect(ctx context.Context, to chan<- prometheus.Metr
 		if err != nil {
 			return err
 		}
-		to <- prometheus.MustNewConstMetric(l.height, prometheus.GaugeValue, float64(head.Height), name, string(b.Name))
+		to.Gauge("aergo_branch_height", "Height of each branch of the open repositories.", float64(head.Height),
+			"repository", name, "branch", string(b.Name))
 	}
 	st, err := r.Status(ctx)
 	if err != nil {
 		return err
 	}
-	if st.Branch != "" {
-		to <- prometheus.MustNewConstMetric(l.pool, prometheus.GaugeValue, float64(st.Pending), name, string(st.Branch))
-	}
-	for branch, pending := range st.Others {
-		to <- prometheus.MustNewConstMetric(l.pool, prometheus.GaugeValue, float64(pending), name, string(branch))
+	pools := map[ref.Name]uint64{st.Branch: st.Pending}
+	maps.Copy(pools, st.Others)
+	delete(pools, "") // a tag is checked out
+	for branch, n := range pools {
+		to.Gauge("aergo_pool_transactions", "Uncommitted transactions on each branch.", float64(n), "repository", name, "branch", string(branch))
 	}
 	return nil
 }

@@ -5,8 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"aergo/net/monitor"
 	"aergo/server/daemon/service"
 )
 
@@ -20,19 +19,12 @@ func (s *Service) Start(host service.Host) error {
 	return nil
 }
 
-func lastBackup() *prometheus.Desc {
-	return prometheus.NewDesc("aergo_backup_timestamp_seconds", "Start time of the last complete backup of the host; 0 if there is none.", nil, nil)
-}
-
-// Describe implements prometheus.Collector.
-func (*Service) Describe(to chan<- *prometheus.Desc) { to <- lastBackup() }
-
-// Collect implements prometheus.Collector.
-func (s *Service) Collect(to chan<- prometheus.Metric) {
+// Measure implements service.Measured.
+func (s *Service) Measure(to monitor.Scrape) {
 	var seconds int64
 	noted, _ := os.ReadFile(filepath.Join(s.root, daemonFolder, doneFile))
 	if began, err := time.Parse(doneLayout, string(noted)); err == nil {
 		seconds = began.Unix()
 	}
-	to <- prometheus.MustNewConstMetric(lastBackup(), prometheus.GaugeValue, float64(seconds))
+	to.Gauge("aergo_backup_timestamp_seconds", "Start time of the last complete backup of the host; 0 if there is none.", float64(seconds))
 }

@@ -1,16 +1,10 @@
 package mirror
 
-import "github.com/prometheus/client_golang/prometheus"
+import "aergo/net/monitor"
 
-// Describe implements prometheus.Collector.
-func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCollect(s, to) }
-
-// Collect implements prometheus.Collector. It reports every series even when it is zero, so that an alerting
-// rule sees the first failure.
-func (s *Service) Collect(to chan<- prometheus.Metric) {
-	byState := prometheus.NewDesc("aergo_schedules", "Mirrors and scheduled merges, by state.", []string{"state"}, nil)
-	runs := prometheus.NewDesc("aergo_schedule_runs_total", "Runs of schedules, by outcome.", []string{"outcome"}, nil)
-
+// Measure implements service.Measured. It reports every series even when it is zero, so that an alerting rule
+// sees the first failure.
+func (s *Service) Measure(to monitor.Scrape) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := map[Outcome]int{}
@@ -19,9 +13,9 @@ func (s *Service) Collect(to chan<- prometheus.Metric) {
 	}
 
 	for _, o := range []Outcome{Waiting, Current, Conflicts, Failed} {
-		to <- prometheus.MustNewConstMetric(byState, prometheus.GaugeValue, float64(now[o]), string(o))
+		to.Gauge("aergo_schedules", "Mirrors and scheduled merges, by state.", float64(now[o]), "state", string(o))
 		if o != Waiting {
-			to <- prometheus.MustNewConstMetric(runs, prometheus.CounterValue, float64(s.runs[o]), string(o))
+			to.Counter("aergo_schedule_runs_total", "Runs of schedules, by outcome.", float64(s.runs[o]), "outcome", string(o))
 		}
 	}
 }

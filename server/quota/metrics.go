@@ -1,21 +1,13 @@
 package quota
 
-import "github.com/prometheus/client_golang/prometheus"
+import "aergo/net/monitor"
 
-func usedRatio() *prometheus.Desc {
-	return prometheus.NewDesc("aergo_quota_used_ratio",
-		"Share of its quota that a repository uses; without a name, the share of the host's quota.", []string{"repository"}, nil)
-}
-
-// Describe implements prometheus.Collector.
-func (s *Service) Describe(to chan<- *prometheus.Desc) { to <- usedRatio() }
-
-// Collect implements prometheus.Collector.
-func (s *Service) Collect(to chan<- prometheus.Metric) {
-	desc := usedRatio()
+// Measure implements service.Measured.
+func (s *Service) Measure(to monitor.Scrape) {
 	emit := func(repository string, usedBytes, limitBytes int64) {
 		if limitBytes > 0 {
-			to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(usedBytes)/float64(limitBytes), repository)
+			to.Gauge("aergo_quota_used_ratio", "Share of its quota that a repository uses; without a name, the share of the host's quota.",
+				float64(usedBytes)/float64(limitBytes), "repository", repository)
 		}
 	}
 

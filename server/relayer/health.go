@@ -7,11 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"aergo/bridge/links"
 	"aergo/bridge/relay"
 	"aergo/internal/wake"
+	"aergo/net/monitor"
 	"aergo/repo"
 )
 
@@ -104,33 +103,20 @@ func (s *Service) checkOwnAccess(ctx context.Context, repository string, c *link
 	return why, fix
 }
 
-// Describe implements prometheus.Collector. It describes nothing, because the series come and go with the
-// links.
-func (s *Service) Describe(chan<- *prometheus.Desc) {}
-
-// Collect implements prometheus.Collector.
-func (s *Service) Collect(to chan<- prometheus.Metric) {
-	describe := func(name, help string, labels ...string) *prometheus.Desc {
-		return prometheus.NewDesc(name, help, append([]string{"repository", "link"}, labels...), nil)
-	}
-	height := describe("aergo_link_height", "Height of the newest block that a link has followed.")
-	stuck := describe("aergo_link_stuck", "1 if a link or one of its messages is stuck.")
-	trouble := describe("aergo_link_trouble", "Why a link is stuck, and the command that fixes it.", "standing", "why", "fix")
-
+// Measure implements service.Measured.
+func (s *Service) Measure(to monitor.Scrape) {
 	s.health.mu.Lock()
 	defer s.health.mu.Unlock()
 	for repository, all := range s.health.byRepository {
 		for _, h := range all {
-			gauge := func(of *prometheus.Desc, value float64, labels ...string) {
-				to <- prometheus.MustNewConstMetric(of, prometheus.GaugeValue, value, append([]string{repository, h.name}, labels...)...)
+			link, stuck := []string{"repository", repository, "link", h.name}, 0.0
+			to.Gauge("aergo_link_height", "Height of the newest block that a link has followed.", float64(h.height), link...)
+			if h.Why != "" {
+				stuck = 1
+				to.Gauge("aergo_link_trouble", "Why a link is stuck, and the command that fixes it.", 1, append(link,
+					"standing", string(h.Condition), "why", strings.ToValidUTF8(h.Why, "?"), "fix", strings.ToValidUTF8(h.Fix, "?"))...)
 			}
-			gauge(height, float64(h.height))
-			if h.Why == "" {
-				gauge(stuck, 0)
-				continue
-			}
-			gauge(stuck, 1)
-			gauge(trouble, 1, string(h.Condition), strings.ToValidUTF8(h.Why, "?"), strings.ToValidUTF8(h.Fix, "?"))
+			to.Gauge("aergo_link_stuck", "1 if a link or one of its messages is stuck.", stuck, link...)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/monitor"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -20,7 +21,7 @@ import (
 
 // Service is a part of a daemon. Creating one must be cheap and have no effects: every run of aergo creates
 // all services, to list the options of aergo daemon. A service may also be Configurable, a TroubleListener,
-// or a prometheus.Collector that adds to the daemon's metrics.
+// or Measured.
 type Service interface {
 	// Start is called once, before the daemon answers requests, and must not wait for other machines. An
 	// error ends the daemon.
@@ -36,6 +37,9 @@ type Configurable interface {
 	// contacts no server.
 	Check() error
 }
+
+// Measured is a service that adds to the daemon's metrics.
+type Measured interface{ Measure(monitor.Scrape) }
 
 // Repositories gives access to a host's repositories, for code that iterates over all of them.
 type Repositories interface {

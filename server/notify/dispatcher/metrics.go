@@ -3,8 +3,7 @@ package dispatcher
 import (
 	"sync"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"aergo/net/monitor"
 	"aergo/server/notify/outbox"
 )
 
@@ -53,16 +52,9 @@ func (m *metrics) setQueued(state *outbox.State) {
 	m.waiting[state.Repository] = now
 }
 
-// Describe implements prometheus.Collector.
-func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCollect(s, to) }
-
-// Collect implements prometheus.Collector. It reports every series even when it is zero, so that an alerting
-// rule sees the first failure.
-func (s *Service) Collect(to chan<- prometheus.Metric) {
-	attempts := prometheus.NewDesc("aergo_deliveries_total",
-		"Attempts to deliver an event, by channel and outcome.", []string{"channel", "outcome"}, nil)
-	waiting := prometheus.NewDesc("aergo_deliveries_waiting", "Events waiting to be delivered, by channel.", []string{"channel"}, nil)
-
+// Measure implements service.Measured. It reports every series even when it is zero, so that an alerting rule
+// sees the first failure.
+func (s *Service) Measure(to monitor.Scrape) {
 	m := &s.metrics
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -71,10 +63,11 @@ func (s *Service) Collect(to chan<- prometheus.Metric) {
 		for _, ofRepository := range m.waiting {
 			sum += ofRepository[channel]
 		}
-		to <- prometheus.MustNewConstMetric(waiting, prometheus.GaugeValue, float64(sum), channel)
+		to.Gauge("aergo_deliveries_waiting", "Events waiting to be delivered, by channel.", float64(sum), "channel", channel)
 
 		for _, o := range []outbox.Outcome{outbox.Delivered, outbox.Failed, outbox.GivenUp} {
-			to <- prometheus.MustNewConstMetric(attempts, prometheus.CounterValue, float64(m.attempts[attemptKind{channel, o}]), channel, string(o))
+			to.Counter("aergo_deliveries_total", "Attempts to deliver an event, by channel and outcome.",
+				float64(m.attempts[attemptKind{channel, o}]), "channel", channel, "outcome", string(o))
 		}
 	}
 }
