@@ -10,6 +10,7 @@ import (
 
 	"aergo/format/parquet"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 )
 
 const (
@@ -52,10 +53,7 @@ func (f *Folder) checkHasOnly(ctx context.Context, own string) error {
 }
 
 // notEmptyError says what is in the way of an export. It matches fs.ErrExist.
-type notEmptyError string
-
-func (e notEmptyError) Error() string { return string(e) }
-func (notEmptyError) Unwrap() error   { return fs.ErrExist }
+func notEmptyError(what string) error { return problem.Mark(errors.New(what), fs.ErrExist) }
 
 func occupiedError(name string) error {
 	if name == guardName {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -47,21 +49,13 @@ func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Opti
 	return o, nil
 }
 
-// offlineError reports that a value may be in a volume that is offline.
-type offlineError struct{ locations []string }
-
-func (e *offlineError) Error() string {
-	return fmt.Sprintf("%v: long values are stored in %s, which is offline", ErrVolume, strings.Join(e.locations, ", "))
+// offlineError reports that a value may be in a volume that is offline. It matches store.ErrNotFound too, so
+// that a caller that does not need the object can continue.
+func offlineError(locations []string) error {
+	err := fmt.Errorf("%w: long values are stored in %s, which is offline", ErrVolume, strings.Join(locations, ", "))
+	return hint.With(problem.Mark(err, store.ErrNotFound),
+		"reconnect it; or recreate it with aergo store repair "+locations[0]+", then run aergo fsck --repair to fetch its data from the remotes")
 }
-
-// Hint says how to recover.
-func (e *offlineError) Hint() string {
-	return fmt.Sprintf("reconnect it; or recreate it with aergo store repair %s, then run aergo fsck --repair to fetch its data from the remotes", e.locations[0])
-}
-
-// Is makes the error match both ErrVolume and store.ErrNotFound, so that a caller that does not need the
-// object can continue.
-func (*offlineError) Is(target error) bool { return target == ErrVolume || target == store.ErrNotFound }
 
 // hasCached reports whether the cached indexes of the volumes list an object. It does not open any volume.
 func (o *objectStore) hasCached(h object.Hash) bool {
@@ -88,7 +82,7 @@ func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
 	}
 	found, err := Open(o.repo)
 	if errors.Is(err, ErrVolume) {
-		err = &offlineError{all}
+		err = offlineError(all)
 	}
 	if err != nil {
 		return nil, err
@@ -168,7 +162,7 @@ func readFromVolumes[T any](o *objectStore, h object.Hash, missing error, reopen
 			continue
 		}
 		if len(offline) > 0 && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
-			err = &offlineError{offline}
+			err = offlineError(offline)
 		}
 		return none, err
 	}

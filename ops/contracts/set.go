@@ -117,24 +117,12 @@ func (s *deployment) makeTables(isWanted func(edit.Rule) bool) error {
 			return err
 		}
 		if err != nil {
-			return &tableError{t.Name, err}
+			prefix := "table " + t.Name + ": " // the message names the table once
+			return fmt.Errorf("%s%s%.0w", prefix, strings.TrimPrefix(err.Error(), prefix), err)
 		}
 	}
 	return nil
 }
-
-// tableError is an error about one of a program's tables. Its message names the table once.
-type tableError struct {
-	table string
-	err   error
-}
-
-func (e *tableError) Error() string {
-	prefix := "table " + e.table + ": "
-	return prefix + strings.TrimPrefix(e.err.Error(), prefix)
-}
-
-func (e *tableError) Unwrap() error { return e.err }
 
 // closeCallees ensures that a closed contract, which only an administrator can change, depends only on closed
 // contracts. It visits every contract that the named contract calls by name, directly or indirectly. If such

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
@@ -13,6 +14,8 @@ import (
 	"aergo/consensus/directory"
 	"aergo/consensus/epoch"
 	"aergo/consensus/term"
+	"aergo/internal/lists"
+	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -144,7 +147,7 @@ func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 		return err
 	}
 	if len(producers) < len(c.seated) {
-		c.Producers = namesOf(producers)
+		c.Producers = lists.Map(producers, nameOf)
 	}
 
 	if err := c.findExcluded(ctx); err != nil {
@@ -242,26 +245,20 @@ func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64
 	if may, err := c.governor.callBool(ctx, mayProduce, encodeText(who.Identity), encodeUint(height)); may {
 		return plumbing.Ignore(err, ErrNoAnswer)
 	}
-	return deniedError{c.governor.name, who.Identity, height, namesOf(allowed)}
+	return problem.Mark(fmt.Errorf("the contract %s assigns the block at height %d to %s, not to %s",
+		c.governor.name, height, strings.Join(lists.Map(allowed, nameOf), " or "), who.Identity), ErrDenied)
 }
 
-func namesOf(all []*directory.Identity) []string {
-	var names []string
-	for _, i := range all {
-		names = append(names, i.Name)
-	}
-	return names
-}
+func nameOf(i *directory.Identity) string { return i.Name }
 
 // producers returns the seated delegates that may make the block at a height.
 func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Identity, error) {
 	if n := c.Directory.Network(); n.HasLeader() && c.governor.hasFunction(mayProduce) {
-		return nil, noAnswerError{
-			fmt.Sprintf("with the engine %s only the leader makes blocks, so %s is used and %s is ignored", n.Engine, maySit, mayProduce),
-		}
+		return nil, noAnswerError(
+			fmt.Sprintf("with the engine %s only the leader makes blocks, so %s is used and %s is ignored", n.Engine, maySit, mayProduce))
 	}
 	if c.followsTerms() && c.governor.hasFunction(mayProduce) {
-		return nil, noAnswerError{fmt.Sprintf("every delegate must be able to end a term, so %s is ignored", mayProduce)}
+		return nil, noAnswerError(fmt.Sprintf("every delegate must be able to end a term, so %s is ignored", mayProduce))
 	}
 	return c.governor.filterAllowed(ctx, mayProduce, c.seated, encodeUint(height))
 }

@@ -51,7 +51,7 @@ func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyro
 	question := &table.Call{Contract: g.name, Function: function, Args: args, Steps: QuestionSteps}
 	tx, err := runtime.Draft(view, question, nobody, g.state.Next.Now, names)
 	if missing, ok := errors.AsType[*lang.Refusal](err); ok {
-		return 0, noAnswerError{missing.Words}
+		return 0, noAnswerError(missing.Words)
 	}
 	if err != nil {
 		return 0, err
@@ -69,7 +69,7 @@ func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyro
 			return n.Coefficient.Uint64(), nil
 		}
 	}
-	return 0, noAnswerError{function + " did not return an amount"}
+	return 0, noAnswerError(function + " did not return an amount")
 }
 
 // runtime returns the runtime of the governor's ledger. The assertion holds because only a *vm.Runtime can

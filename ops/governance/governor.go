@@ -40,28 +40,11 @@ const QuestionSteps = 20_000
 // ErrDenied says that the governor does not let a delegate make a block.
 var ErrDenied = problem.New("charter.denied", "the governing contract assigns the block to another delegate")
 
-type deniedError struct {
-	governor, who string
-	height        uint64
-	allowed       []string
-}
-
-func (e deniedError) Error() string {
-	return fmt.Sprintf("the contract %s assigns the block at height %d to %s, not to %s",
-		e.governor, e.height, strings.Join(e.allowed, " or "), e.who)
-}
-
-func (deniedError) Unwrap() error { return ErrDenied }
-
-// noAnswerError says why the governor gives no answer. It is the same on every node.
-type noAnswerError struct{ why string }
-
 // ErrNoAnswer says that a read-only call of a contract has not returned a usable result.
 var ErrNoAnswer = errors.New("no answer")
 
-func (e noAnswerError) Error() string { return e.why }
-
-func (noAnswerError) Unwrap() error { return ErrNoAnswer }
+// noAnswerError says why the governor gives no answer. It is the same on every node.
+func noAnswerError(why string) error { return problem.Mark(errors.New(why), ErrNoAnswer) }
 
 // governor is the contract that governs a network, together with the snapshot of the ledger on which it runs.
 type governor struct {
@@ -77,7 +60,7 @@ func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 	g, err := contractAt(ctx, r, d, head, name)
 	functions := slices.Concat(governorFunctions(), termHooks())
 	if err == nil && !slices.ContainsFunc(functions, g.hasFunction) {
-		return nil, noAnswerError{"it has none of the functions " + strings.Join(functions, ", ")}
+		return nil, noAnswerError("it has none of the functions " + strings.Join(functions, ", "))
 	}
 	return g, err
 }
@@ -99,7 +82,7 @@ func contractAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 	}
 
 	if g.contract == nil {
-		return nil, noAnswerError{"the default branch has no such contract"}
+		return nil, noAnswerError("the default branch has no such contract")
 	}
 	return g, nil
 }
@@ -116,7 +99,7 @@ func (g *governor) callWithin(ctx context.Context, steps uint64, function string
 	call := &table.Call{Contract: g.name, Function: function, Args: args, Steps: steps}
 	out, err := edit.TryCall(ctx, g.repo, g.state, call, &directory.Key{})
 	if errors.Is(err, edit.ErrRefused) {
-		return nil, noAnswerError{fmt.Sprintf("%s: %v", function, err)}
+		return nil, noAnswerError(fmt.Sprintf("%s: %v", function, err))
 	}
 	return out.Result, err
 }
@@ -134,7 +117,7 @@ func (g *governor) callBool(ctx context.Context, function string, args ...[]byte
 	if yes, ok := value.AsBool(answer); ok {
 		return yes, nil
 	}
-	return true, noAnswerError{function + " returned neither true nor false"}
+	return true, noAnswerError(function + " returned neither true nor false")
 }
 
 // filterAllowed calls the governor's function of the given name with the name of each identity in all, and
@@ -155,7 +138,7 @@ func (g *governor) filterAllowed(
 	}
 
 	if len(allowed) == 0 {
-		return all, noAnswerError{function + " allows no delegate to make blocks"}
+		return all, noAnswerError(function + " allows no delegate to make blocks")
 	}
 	return allowed, nil
 }
@@ -173,7 +156,7 @@ func (g *governor) callInteger(ctx context.Context, function string, least int64
 	if n, scale, ok := value.AsSmall(answer); ok && scale == 0 && n >= least {
 		return n, nil
 	}
-	return 0, noAnswerError{function + " did not return " + what}
+	return 0, noAnswerError(function + " did not return " + what)
 }
 
 // priority returns the priority of an identity, or 0 if the governor gives no answer.

@@ -105,7 +105,7 @@ func AskMayRead(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 		return false, err
 	}
 	if !g.hasFunction(mayRead) {
-		return false, noAnswerError{"it has no function " + mayRead}
+		return false, noAnswerError("it has no function " + mayRead)
 	}
 
 	runtime := g.state.Ledger.Runtime.(*vm.Runtime) // contractAt has already used this runtime
@@ -114,7 +114,7 @@ func AskMayRead(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 		return false, err
 	}
 	if at := slices.IndexFunc(inputs, func(in vm.Input) bool { return in.IsOpen }); at >= 0 {
-		return false, noAnswerError{input{Input: inputs[at], governor: contract}.describeOpen()}
+		return false, noAnswerError(input{Input: inputs[at], governor: contract}.describeOpen())
 	}
 
 	answer, err := g.call(ctx, mayRead, encodeText(name), encodeText(topic))

@@ -76,7 +76,7 @@ func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []
 	names, rankingErr := c.governor.callNames(ctx, askDelegates)
 	answered.Ranking = answered.Rank(names)
 	if len(names) > 0 && len(answered.Ranking) == 0 {
-		rankingErr = noAnswerError{askDelegates + " names no candidate of the Directory"}
+		rankingErr = noAnswerError(askDelegates + " names no candidate of the Directory")
 	}
 	seats, seatsErr := c.governor.callInteger(ctx, askSeats, 1, "a positive integer")
 	answered.Seats = int(min(seats, int64(answered.MaxSeats)))
@@ -143,7 +143,7 @@ func (g *governor) callNames(ctx context.Context, function string, args ...[]byt
 		return nil, err
 	}
 
-	errNotNames := noAnswerError{function + " did not return a list of names"}
+	errNotNames := noAnswerError(function + " did not return a list of names")
 	if value.KindOf(answer) != value.KindList {
 		return nil, errNotNames
 	}

@@ -63,28 +63,13 @@ func KeyFromEnvironment(getenv func(string) string) (name string, private key.Pr
 	return name, private, nil
 }
 
-// A strangerError is a host's refusal of a user who had no key before this command.
-type strangerError struct {
-	identity string
-	refusal  error
-}
-
-func (e strangerError) Unwrap() error { return e.refusal }
-
-func (e strangerError) Error() string {
-	return fmt.Sprintf("you had no key for %s, and the host has no public repository at that address", e.identity)
-}
-
-// Hint says how to get access.
-func (strangerError) Hint() string {
-	return "in a CI job, set " + keyVariable + " to the text of its key file; otherwise send the output of aergo directory key to an administrator"
-}
-
-// explainStranger replaces a host's "not found", behind which it hides private repositories.
+// explainStranger replaces a host's "not found", behind which it hides private repositories, for a user who
+// had no key before this command.
 func (u User) explainStranger(err error) error {
 	refusal, ok := errors.AsType[*transfer.RemoteError](err)
 	if ok && refusal.Code == transfer.CodeNoRepository && u.getenv(tokensVariable) == "" {
-		return strangerError{u.Identity, err}
+		return hint.With(fmt.Errorf("you had no key for %s, and the host has no public repository at that address%.0w", u.Identity, err),
+			"in a CI job, set "+keyVariable+" to the text of its key file; otherwise send the output of aergo directory key to an administrator")
 	}
 	return err
 }

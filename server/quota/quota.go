@@ -175,11 +175,11 @@ func (s *Service) limitOf(repository string) (limit int64) {
 }
 
 // remaining returns how many more bytes a repository of sizeBytes may use, which can be negative, and the
-// error to return if that is exceeded.
+// error to return if that is exceeded. The error reveals nothing about other repositories.
 func (s *Service) remaining(repository string, sizeBytes int64) (leftBytes int64, full error) {
 	leftBytes = math.MaxInt64
 	if limit := s.limitOf(repository); limit > 0 && repository != "" {
-		leftBytes, full = limit-sizeBytes, &fullError{repository, limit}
+		leftBytes, full = limit-sizeBytes, fmt.Errorf("%w: %s is limited to %s", plumbing.ErrQuota, repository, bytesize.Format(limit))
 	}
 	if s.hostBytes == 0 {
 		return leftBytes, full
@@ -194,7 +194,7 @@ func (s *Service) remaining(repository string, sizeBytes int64) (leftBytes int64
 		}
 	}
 	if hostLeft < leftBytes {
-		return hostLeft, &fullError{"", s.hostBytes}
+		return hostLeft, fmt.Errorf("%w: the host's repositories are limited to %s in total", plumbing.ErrQuota, bytesize.Format(s.hostBytes))
 	}
 	return leftBytes, full
 }
@@ -263,22 +263,6 @@ func (s *Service) SpaceCheckForNew(repository, folder string) func(moreBytes int
 		return nil
 	}
 }
-
-// fullError reports that a repository is full, or that the host is if repository is empty. It reveals nothing
-// about other repositories.
-type fullError struct {
-	repository string
-	limitBytes int64
-}
-
-func (e *fullError) Error() string {
-	if e.repository == "" {
-		return fmt.Sprintf("%v: the host's repositories are limited to %s in total", plumbing.ErrQuota, bytesize.Format(e.limitBytes))
-	}
-	return fmt.Sprintf("%v: %s is limited to %s", plumbing.ErrQuota, e.repository, bytesize.Format(e.limitBytes))
-}
-
-func (e *fullError) Unwrap() error { return plumbing.ErrQuota }
 
 // errTooMany returns the error for a person who has reached the limit on repositories.
 func errTooMany(person string, limit int) error {

@@ -3,6 +3,7 @@ package bucket
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 
 	"aergo/internal/hint"
@@ -72,13 +73,5 @@ func ReadRange(path string, at, sizeBytes int64) ([]byte, error) {
 
 // Reword returns an error of the given kind that does not speak of an object store.
 func Reword(kind error, message, advice string) error {
-	return hint.With(rewordedError{kind, message}, advice)
+	return hint.With(fmt.Errorf("%s%.0w", message, kind), advice)
 }
-
-type rewordedError struct {
-	kind    error
-	message string
-}
-
-func (e rewordedError) Error() string { return e.message }
-func (e rewordedError) Unwrap() error { return e.kind }

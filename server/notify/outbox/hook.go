@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"net/url"
@@ -223,11 +224,6 @@ func (s *State) Hook(id int) (*Hook, error) {
 }
 
 func (s *State) errMissing(what string) error {
-	return problem.WithHint("aergo hooks "+s.Repository+" lists webhooks and their deliveries", missingError(what))
+	err := problem.Mark(errors.New(what), fs.ErrNotExist)
+	return problem.WithHint("aergo hooks "+s.Repository+" lists webhooks and their deliveries", err)
 }
-
-// missingError is an error with its own message that wraps fs.ErrNotExist.
-type missingError string
-
-func (e missingError) Error() string { return string(e) }
-func (missingError) Unwrap() error   { return fs.ErrNotExist }
