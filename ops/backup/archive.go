@@ -230,7 +230,7 @@ func OpenArchive(fs billy.Filesystem, name string) (*ArchiveFolder, error) {
 		return nil, err
 	}
 	defer f.Close()
-	out := &ArchiveFolder{archiveData: &archiveData{fs: fs, archive: name, files: map[string]fileLocation{}}}
+	out := &ArchiveFolder{fs: fs, archive: name, files: map[string]fileLocation{}}
 	inside := map[string]fileLocation{}
 	var manifest []byte
 	for r := tar.NewReader(f); ; {

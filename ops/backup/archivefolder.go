@@ -18,18 +18,14 @@ import (
 
 // ArchiveFolder presents the contents of an archive as a read-only file system.
 type ArchiveFolder struct {
-	*archiveData
-	base string // subfolder within the archive, without a trailing slash; empty for the root
-}
-
-var _ billy.Filesystem = (*ArchiveFolder)(nil)
-
-type archiveData struct {
 	Manifest Manifest
 	fs       billy.Filesystem
 	archive  string
 	files    map[string]fileLocation
+	base     string // subfolder within the archive, without a trailing slash; empty for the root
 }
+
+var _ billy.Filesystem = (*ArchiveFolder)(nil)
 
 // fileLocation locates the content of an archived file.
 type fileLocation struct {
@@ -123,7 +119,9 @@ func (f *ArchiveFolder) ReadDir(name string) ([]os.FileInfo, error) {
 
 // Chroot implements billy.Filesystem.
 func (f *ArchiveFolder) Chroot(name string) (billy.Filesystem, error) {
-	return &ArchiveFolder{archiveData: f.archiveData, base: f.cleanPath(name)}, nil
+	below := *f
+	below.base = f.cleanPath(name)
+	return &below, nil
 }
 
 // Root implements billy.Filesystem.
@@ -180,8 +178,8 @@ func (i fileInfo) Mode() fs.FileMode {
 
 // Filter returns a view of the folder with only the files for which keep returns true.
 func (f *ArchiveFolder) Filter(keep func(name string) bool) *ArchiveFolder {
-	out := *f.archiveData
+	out := *f
 	out.files = maps.Clone(f.files)
 	maps.DeleteFunc(out.files, func(name string, _ fileLocation) bool { return !keep(name) })
-	return &ArchiveFolder{archiveData: &out, base: f.base}
+	return &out
 }

@@ -74,14 +74,9 @@ func OfLogic(l *repo.MergeLogic) *Logic {
 	return &Logic{l.Name, l.Hash}
 }
 
-// logicSource looks up the merge logic of a branch.
-type logicSource interface {
-	MergeLogic(ctx context.Context, name ref.Name) (*repo.MergeLogic, error)
-}
-
 // LogicOf returns the merge logic of a listed branch. It returns nil if the branch has no logic, or was
 // deleted after it was listed.
-func LogicOf(ctx context.Context, r logicSource, listed ref.Branch) (*Logic, error) {
+func LogicOf(ctx context.Context, r repo.API, listed ref.Branch) (*Logic, error) {
 	l, err := r.MergeLogic(ctx, listed.Name)
 	if errors.Is(err, ref.ErrNotFound) {
 		return nil, nil

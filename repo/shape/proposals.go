@@ -116,9 +116,8 @@ type ProposalCommit struct {
 // OfProposalDetails returns the JSON form of one proposal.
 func OfProposalDetails(d proposal.Details) ProposalDetails {
 	out := ProposalDetails{
-		Proposal: OfProposal(d.Proposal), Commits: []ProposalCommit{}, Conflicts: d.Conflicts, Backfills: d.Backfills, Settled: d.Settled,
-		Workbooks: d.Workbooks,
-		Untried:   d.Untried, Statements: d.Statements,
+		Proposal: OfProposal(d.Proposal), Commits: mapSlice(d.Commits, ofProposalCommit), Conflicts: d.Conflicts, Backfills: d.Backfills,
+		Settled: d.Settled, Workbooks: d.Workbooks, Untried: d.Untried, Statements: d.Statements,
 	}
 	for i := range d.Events {
 		e := &d.Events[i]
@@ -126,9 +125,6 @@ func OfProposalDetails(d proposal.Details) ProposalDetails {
 			Kind: e.Kind, By: e.Name, Key: e.By.String(), Time: e.Time, Head: e.Head, Title: e.Title, Text: e.Text,
 			Table: e.Cell.Table, Row: e.Cell.Row, Field: e.Cell.Field, Signed: e.Signed, Stale: e.Stale, Weight: e.Weight,
 		})
-	}
-	for _, c := range d.Commits {
-		out.Commits = append(out.Commits, ofProposalCommit(c))
 	}
 	for _, x := range d.Discards {
 		out.Discards = append(out.Discards, ProposalDiscard{ofProposalCommit(x.Commit), cloneNonNil(x.Tables)})

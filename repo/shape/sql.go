@@ -19,9 +19,6 @@ type Effect struct {
 
 // OfExecuteResult returns the JSON form of the changes that a script made.
 func OfExecuteResult(e repo.ExecuteResult) ExecuteResult {
-	out := ExecuteResult{PendingSummary: OfPendingSummary(e.PendingSummary), Statements: []Effect{}}
-	for _, s := range e.Effects {
-		out.Statements = append(out.Statements, Effect{s.Statement, s.Table, s.Rows, s.Unchanged})
-	}
-	return out
+	effects := mapSlice(e.Effects, func(s repo.Effect) Effect { return Effect{s.Statement, s.Table, s.Rows, s.Unchanged} })
+	return ExecuteResult{PendingSummary: OfPendingSummary(e.PendingSummary), Statements: effects}
 }

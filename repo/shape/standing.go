@@ -98,11 +98,8 @@ type NetworkQueue struct {
 }
 
 func ofHealth(v admin.Health) NetworkHealth {
-	out := NetworkHealth{Healthy: v.Green(), State: string(v.State), Summary: v.Summary, Hint: v.Hint, Warnings: []NetworkWarning{}}
-	for _, w := range v.Warnings {
-		out.Warnings = append(out.Warnings, NetworkWarning(w))
-	}
-	return out
+	warnings := mapSlice(v.Warnings, func(w admin.Warning) NetworkWarning { return NetworkWarning(w) })
+	return NetworkHealth{Healthy: v.Green(), State: string(v.State), Summary: v.Summary, Hint: v.Hint, Warnings: warnings}
 }
 
 // NetworkBranch holds two heads of a branch: the newest block that is final, and the newest block that the
