@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -22,16 +21,15 @@ const recheckInterval = 100 * time.Millisecond
 // connTracker tracks the open requests, streams and connections, so that each can be cut when its caller's
 // access ends. The zero value is ready, and safe for concurrent use.
 type connTracker struct {
-	mu     sync.Mutex
-	checks map[*trackedConn]func() bool // the validity check of each connection
-
-	reads map[*trackedConn][]Request // the read rights that each connection relies on
+	conns sync.Map // its keys are the *trackedConn
 }
 
 // trackedConn is an open request, stream or connection.
 type trackedConn struct {
-	mu  sync.Mutex
-	cut func() // closes the connection; nil once it has ended
+	mu      sync.Mutex
+	cut     func()      // closes the connection; nil once it has ended
+	isValid func() bool // nil until watch sets it
+	reads   []Request   // the read rights that the connection relies on
 }
 
 type trackedConnKey struct{}
@@ -40,15 +38,12 @@ type trackedConnKey struct{}
 // connection. It is not called after untrack has returned.
 func (p *connTracker) track(ctx context.Context, cut func()) (connCtx context.Context, untrack func()) {
 	s := &trackedConn{cut: cut}
+	p.conns.Store(s, nil)
 	return context.WithValue(ctx, trackedConnKey{}, s), func() {
+		p.conns.Delete(s)
 		s.mu.Lock()
+		defer s.mu.Unlock()
 		s.cut = nil
-		s.mu.Unlock()
-
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		delete(p.checks, s)
-		delete(p.reads, s)
 	}
 }
 
@@ -61,28 +56,30 @@ func (p *connTracker) watch(ctx context.Context, isValid func() bool) {
 	}
 
 	s.mu.Lock()
-	p.mu.Lock()
-	if p.checks == nil {
-		p.checks = map[*trackedConn]func() bool{}
+	defer s.mu.Unlock()
+	if s.isValid == nil {
+		s.isValid = isValid
 	}
-	if s.cut != nil && p.checks[s] == nil {
-		p.checks[s] = isValid
+}
+
+// each calls fn for each connection, with what its access depends on. It holds no lock meanwhile.
+func (p *connTracker) each(fn func(s *trackedConn, isValid func() bool, reads []Request)) {
+	for k := range p.conns.Range {
+		s := k.(*trackedConn)
+		s.mu.Lock()
+		isValid, reads := s.isValid, s.reads
+		s.mu.Unlock()
+		fn(s, isValid, reads)
 	}
-	p.mu.Unlock()
-	s.mu.Unlock()
 }
 
 // cutInvalid cuts the connections that fail their validity check.
 func (p *connTracker) cutInvalid() {
-	p.mu.Lock()
-	all := maps.Clone(p.checks)
-	p.mu.Unlock()
-
-	for s, isValid := range all {
-		if !isValid() {
+	p.each(func(s *trackedConn, isValid func() bool, _ []Request) {
+		if isValid != nil && !isValid() {
 			s.end()
 		}
-	}
+	})
 }
 
 func (s *trackedConn) end() {
@@ -150,16 +147,10 @@ func (d *Daemon) watchRight(ctx context.Context, req Request) {
 		return
 	}
 
-	p := &d.conns
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.reads == nil {
-		p.reads = map[*trackedConn][]Request{}
-	}
-	if s.cut != nil && !slices.Contains(p.reads[s], req) {
-		p.reads[s] = append(p.reads[s], req)
+	if !slices.Contains(s.reads, req) {
+		s.reads = append(s.reads, req)
 	}
 }
 
@@ -168,13 +159,11 @@ func (d *Daemon) watchRight(ctx context.Context, req Request) {
 func (d *Daemon) cutDenied(ctx context.Context) {
 	jobs.Every(ctx, 2*cmp.Or(d.opts.recheckEvery, recheckInterval), func() {
 		readers := map[Request][]*trackedConn{}
-		d.conns.mu.Lock()
-		for s, rights := range d.conns.reads {
-			for _, req := range rights {
+		d.conns.each(func(s *trackedConn, _ func() bool, reads []Request) {
+			for _, req := range reads {
 				readers[req] = append(readers[req], s)
 			}
-		}
-		d.conns.mu.Unlock()
+		})
 
 		open := d.repositories.Open() // closed repositories are sending nothing
 		for req, conns := range readers {

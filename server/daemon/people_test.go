@@ -103,10 +103,13 @@ func (endlessService) Start(host service.Host) error {
 	return nil
 }
 
-func (p *connTracker) count() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.checks)
+func (p *connTracker) count() (watched int) {
+	p.each(func(_ *trackedConn, isValid func() bool, _ []Request) {
+		if isValid != nil {
+			watched++
+		}
+	})
+	return watched
 }
 
 func TestLeaverLosesAllAccess(t *testing.T) {
