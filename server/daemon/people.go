@@ -193,24 +193,9 @@ func (h *serviceHost) Keys() (*key.Keyring, error) {
 // Peek implements service.Host.
 func (h *serviceHost) Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
 	if !slices.Contains(h.d.repositories.Open(), repository) {
-		defer h.d.repositories.closeIdle(repository)
+		defer h.d.repositories.drop(repository, func(o *openRepo) bool { return o.users == 0 })
 	}
 	return h.Use(ctx, repository, fn)
-}
-
-// closeIdle closes a repository unless it is in use.
-func (r *Repositories) closeIdle(name string) {
-	r.mu.Lock()
-	o := r.open[name]
-	idle := o != nil && o.users == 0
-	if idle {
-		delete(r.open, name)
-	}
-	r.mu.Unlock()
-
-	if idle {
-		_ = o.close()
-	}
 }
 
 // Govern implements service.Host.

@@ -284,24 +284,23 @@ func (r *Repositories) leastRecentlyUsed() (name string, found *openRepo) {
 }
 
 // Forget drops an open repository whose state is unknown, so that the next use opens it again.
-func (r *Repositories) Forget(name string) {
-	r.mu.Lock()
-	o := r.open[name]
-	r.mu.Unlock()
-	if o != nil {
-		r.evict(name, o)
-	}
+func (r *Repositories) Forget(name string) { r.drop(name, func(*openRepo) bool { return true }) }
+
+// evict drops o, unless another repository has taken its place.
+func (r *Repositories) evict(name string, o *openRepo) {
+	r.drop(name, func(current *openRepo) bool { return current == o })
 }
 
-// evict removes a repository from the open set. It is closed when its last user releases it.
-func (r *Repositories) evict(name string, o *openRepo) {
+// drop removes a repository from the open set if it matches. It is closed when its last user releases it.
+func (r *Repositories) drop(name string, matches func(*openRepo) bool) {
 	r.mu.Lock()
-	isCurrent := r.open[name] == o
-	if isCurrent {
+	o, idle := r.open[name], false
+	if o != nil && matches(o) {
 		delete(r.open, name)
+		idle = o.users == 0
 	}
-	idle := isCurrent && o.users == 0
 	r.mu.Unlock()
+
 	if idle {
 		_ = o.close()
 	}
