@@ -186,13 +186,8 @@ func Repair(ctx context.Context, r *plumbing.Repository, location string) (uint6
 	if err != nil {
 		return 0, err
 	}
-	for _, v := range s.all {
-		if s.checkWritable(v) != nil {
-			continue // only the volume's owner may repair it
-		}
-		if err := s.repairPacks(ctx, v); err != nil {
-			return 0, fmt.Errorf("volume %s: %w", v.location, err)
-		}
+	if err := s.eachWritable(func(v *volume) error { return s.repairPacks(ctx, v) }); err != nil {
+		return 0, err
 	}
 	return fillAll(ctx, r)
 }
@@ -218,17 +213,12 @@ func fillAll(ctx context.Context, r *plumbing.Repository) (copied uint64, err er
 	if err != nil {
 		return 0, err
 	}
-	for _, v := range s.all {
-		if s.checkWritable(v) != nil {
-			continue
-		}
+	err = s.eachWritable(func(v *volume) error {
 		n, err := s.fill(ctx, v, r.Acquire)
 		copied += n
-		if err != nil {
-			return copied, fmt.Errorf("volume %s: %w", v.location, err)
-		}
-	}
-	return copied, nil
+		return err
+	})
+	return copied, err
 }
 
 // fill copies to v the objects that it lacks and other volumes have. It calls lock around each write.

@@ -215,15 +215,24 @@ func IsStored(name string) bool {
 // TruncateTornTails removes incomplete writes that an interrupted command left at the end of the volumes. It
 // fails if a volume is damaged.
 func (s *Volumes) TruncateTornTails(ctx context.Context) error {
+	return s.eachWritable(func(v *volume) error { return truncateTornTail(ctx, v.disk) })
+}
+
+func truncateTornTail(ctx context.Context, disk *store.Disk) error {
+	w, err := disk.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	return w.Rollback()
+}
+
+// eachWritable calls fn for each volume, except those whose owner is another copy of the repository.
+func (s *Volumes) eachWritable(fn func(*volume) error) error {
 	for _, v := range s.all {
 		if s.checkWritable(v) != nil {
-			continue // the volume's owner may be writing
+			continue
 		}
-		w, err := v.disk.Begin(ctx)
-		if err == nil {
-			err = w.Rollback()
-		}
-		if err != nil {
+		if err := fn(v); err != nil {
 			return fmt.Errorf("volume %s: %w", v.location, err)
 		}
 	}

@@ -436,9 +436,5 @@ func TruncateAllTornTails(ctx context.Context, r *plumbing.Repository) error {
 	if err := volumes.TruncateTornTails(ctx); err != nil {
 		return err
 	}
-	w, err := disk.Begin(ctx)
-	if err != nil {
-		return err
-	}
-	return w.Rollback()
+	return truncateTornTail(ctx, disk)
 }
