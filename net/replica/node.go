@@ -315,9 +315,11 @@ func (n *Node) tickInterval() time.Duration {
 }
 
 // awaitReady waits until the engine runs. The error is ErrStopped or that of ctx.
-func (n *Node) awaitReady(ctx context.Context) error {
+func (n *Node) awaitReady(ctx context.Context) error { return n.awaitClosed(ctx, n.ready) }
+
+func (n *Node) awaitClosed(ctx context.Context, done <-chan struct{}) error {
 	select {
-	case <-n.ready:
+	case <-done:
 		return nil
 	case <-n.quit:
 		return ErrStopped
@@ -343,14 +345,7 @@ func (n *Node) awaitInLoop(ctx context.Context, fn func()) error {
 	if !n.runInLoop(func() { fn(); close(done) }) {
 		return ErrStopped
 	}
-	select {
-	case <-done:
-		return nil
-	case <-n.quit:
-		return ErrStopped
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return n.awaitClosed(ctx, done)
 }
 
 // start creates the consensus engine from the node's journal. If there is no journal, it starts from the

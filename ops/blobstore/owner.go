@@ -218,7 +218,7 @@ func (s *Volumes) TruncateTornTails(ctx context.Context) error {
 	return s.eachWritable(func(v *volume) error { return truncateTornTail(ctx, v.disk) })
 }
 
-func truncateTornTail(ctx context.Context, disk *store.Disk) error {
+func truncateTornTail(ctx context.Context, disk plumbing.Store) error {
 	w, err := disk.Begin(ctx)
 	if err != nil {
 		return err

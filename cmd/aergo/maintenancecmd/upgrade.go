@@ -12,6 +12,7 @@ import (
 	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/ref"
+	"aergo/repo/words"
 )
 
 // UpgradedJSON is an upgrade, or a vote for one.
@@ -158,10 +159,5 @@ func describeVote(u repo.UpgradeResult) []string {
 
 // listFirstFew joins the first five names, and adds the number of the remaining ones.
 func listFirstFew(names []ref.Name) string {
-	const few = 5
-	words := lists.Map(names[:min(len(names), few)], ref.Name.String)
-	if len(names) > few {
-		return strings.Join(words, ", ") + " and " + cli.Number(len(names)-few) + " more"
-	}
-	return strings.Join(words, ", ")
+	return words.Some(lists.Map(names, ref.Name.String), 5)
 }
