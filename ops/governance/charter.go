@@ -7,13 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"aergo/branch"
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/epoch"
 	"aergo/consensus/term"
+	"aergo/internal/cache"
 	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
@@ -57,17 +56,11 @@ type Charter struct {
 // CharterAt returns the [Charter], the rules that govern a network, as of two blocks: the argument service is
 // a block of the Directory, and the argument head is a block of the default branch.
 func CharterAt(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
-	cache := plumbing.Shared(r, newCharterCache)
 	at := charterKey{service, head, r.ContentVersion()}
-	if c, ok := cache.Get(at); ok {
-		return c, nil
-	}
-
-	c, err := readCharter(ctx, r, service, head)
+	c, err := remember(plumbing.Shared(r, newCaches).charters, at, func() (*Charter, error) { return readCharter(ctx, r, service, head) })
 	if err != nil {
 		return nil, fmt.Errorf("charter: %w", err)
 	}
-	cache.Add(at, c)
 	return c, nil
 }
 
@@ -294,7 +287,12 @@ type charterKey struct {
 // not final yet.
 const charterCacheSize = 128
 
-func newCharterCache(*plumbing.Repository) *lru.Cache[charterKey, *Charter] {
-	cache, _ := lru.New[charterKey, *Charter](charterCacheSize) // fails only for a size below 1
-	return cache
+// caches are shared by all handles of a repository.
+type caches struct {
+	charters cache.LRU[charterKey, *Charter]
+	tariffs  cache.LRU[tariffKey, *Tariff]
+}
+
+func newCaches(*plumbing.Repository) *caches {
+	return &caches{cache.NewLRU[charterKey, *Charter](charterCacheSize), cache.NewLRU[tariffKey, *Tariff](tariffCacheSize)}
 }

@@ -7,12 +7,11 @@ import (
 	"fmt"
 	"sync"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"aergo/branch"
 	"aergo/branch/dirtyrows"
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
+	"aergo/internal/cache"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -28,8 +27,8 @@ type Tariff struct {
 
 	ledger *branch.Ledger
 	state  state.Tree // state of the default branch
-	prices memo[Usage]
-	funds  memo[string]
+	prices cache.LRU[Usage, uint64]
+	funds  cache.LRU[string, uint64]
 
 	headsMu sync.Mutex
 	heads   []head // nil until first needed
@@ -44,15 +43,8 @@ type head struct {
 // TariffAt returns the tariff for the delegate's turn that builds on tree, a Tree of Life. It returns nil if
 // that turn charges no fees.
 func TariffAt(ctx context.Context, r *plumbing.Repository, tree *directorytree.Tree) (*Tariff, error) {
-	cache, at := plumbing.Shared(r, newTariffCache), tariffKey{tree, r.ContentVersion()}
-	if t, ok := cache.Get(at); ok {
-		return t, nil
-	}
-	t, err := readTariff(ctx, r, tree)
-	if err == nil {
-		cache.Add(at, t)
-	}
-	return t, err
+	at := tariffKey{tree, r.ContentVersion()}
+	return remember(plumbing.Shared(r, newCaches).tariffs, at, func() (*Tariff, error) { return readTariff(ctx, r, tree) })
 }
 
 func readTariff(ctx context.Context, r *plumbing.Repository, tree *directorytree.Tree) (*Tariff, error) {
@@ -67,6 +59,7 @@ func readTariff(ctx context.Context, r *plumbing.Repository, tree *directorytree
 	}
 
 	t := &Tariff{Charter: c, Tree: tree, ledger: r.NewLedger(r.Store, d)}
+	t.prices, t.funds = cache.NewLRU[Usage, uint64](maxAnswers), cache.NewLRU[string, uint64](maxAnswers)
 	top, err := t.ledger.Block(ctx, governed.Head)
 	if err != nil {
 		return nil, err
@@ -84,11 +77,6 @@ type tariffKey struct {
 // tariffCacheSize is the number of cached tariffs. Each belongs to one Tree of Life, and the number is enough
 // for all the trees on which a node accepts, makes and checks blocks at the same time.
 const tariffCacheSize = 8
-
-func newTariffCache(*plumbing.Repository) *lru.Cache[tariffKey, *Tariff] {
-	cache, _ := lru.New[tariffKey, *Tariff](tariffCacheSize) // fails only for a size below 1
-	return cache
-}
 
 // State returns the state of the default branch in t.Tree, that is, before the delegate's turn whose fees t
 // calculates.
@@ -115,7 +103,7 @@ func (t *Tariff) NewItem(b branch.Batch) (BillItem, error) {
 // Price returns the price that the governor sets for using the resources in u. It is 0 if the governor gives
 // no answer.
 func (t *Tariff) Price(ctx context.Context, u Usage) (uint64, error) {
-	return t.prices.get(u, func() (uint64, error) {
+	return remember(t.prices, u, func() (uint64, error) {
 		price, err := t.Charter.AskAmount(ctx, t.state, nil, AskPrice, u.encode()...)
 		return price, plumbing.Ignore(err, ErrNoAnswer)
 	})
@@ -148,7 +136,7 @@ func (t *Tariff) MeasureItem(ctx context.Context, objects object.Getter, e Usage
 
 // Funds returns the largest amount that a payer can pay, as of the state from which t was read.
 func (t *Tariff) Funds(ctx context.Context, payer string) (uint64, error) {
-	return t.funds.get(payer, func() (uint64, error) { return t.FundsIn(ctx, t.state, nil, payer) })
+	return remember(t.funds, payer, func() (uint64, error) { return t.FundsIn(ctx, t.state, nil, payer) })
 }
 
 // FundsIn is like Funds, but reads the state tree that the parameter in gives, with changes applied on top.
@@ -251,33 +239,18 @@ func (t *Tariff) readHeads(ctx context.Context) ([]head, error) {
 	return heads, nil
 }
 
-// memo caches the governor's answers to one query, by argument.
-type memo[K comparable] struct {
-	mu      sync.Mutex
-	answers map[K]uint64
-}
-
 // maxAnswers limits how many of the governor's answers are cached, because the cache's keys come from
 // untrusted input.
 const maxAnswers = 1 << 14
 
-func (m *memo[K]) get(k K, ask func() (uint64, error)) (uint64, error) {
-	m.mu.Lock()
-	answer, found := m.answers[k]
-	m.mu.Unlock()
-	if found {
-		return answer, nil
+// remember returns the value that known has for k, or else reads the value and adds it.
+func remember[K comparable, V any](known cache.LRU[K, V], k K, read func() (V, error)) (V, error) {
+	if v, ok := known.Get(k); ok {
+		return v, nil
 	}
-
-	answer, err := ask()
-	if err != nil {
-		return 0, err
+	v, err := read()
+	if err == nil {
+		known.Add(k, v)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.answers == nil || len(m.answers) == maxAnswers {
-		m.answers = map[K]uint64{}
-	}
-	m.answers[k] = answer
-	return answer, nil
+	return v, err
 }
