@@ -215,11 +215,9 @@ func (n *Net) Spread(message []byte) error {
 	}
 	for _, m := range n.memberList() {
 		// The gossipsub router notices a lost connection only after a while.
-		if reached[m.id] && m.isConnected() {
-			m.sent.Add(1)
-			continue
+		if !reached[m.id] || !m.isConnected() {
+			m.queue.push(frame{kind: kindMessage, data: message}, time.Now())
 		}
-		m.queue.push(frame{kind: kindMessage, data: message}, time.Now())
 	}
 	return nil
 }
@@ -290,13 +288,10 @@ func (n *Net) check(data []byte, limit int) error {
 
 // State is the state of the connection to a member.
 type State struct {
-	ID         peer.ID
-	Connected  bool          // the member answers pings
-	RoundTrip  time.Duration // round trip time of the last ping; 0 if there was none
-	Silent     time.Duration // the time since its last message, answer or pong; a dead connection can look open for minutes
-	Score      int           // minus the number of recent bad messages
-	MutedUntil time.Time     // the end of the latest mute; zero if the member was never muted
-	In, Out    uint64        // the numbers of messages received from and sent to the member
+	ID        peer.ID
+	Connected bool          // the member answers pings
+	RoundTrip time.Duration // round trip time of the last ping; 0 if there was none
+	Silent    time.Duration // the time since its last message, answer or pong; a dead connection can look open for minutes
 }
 
 // Members returns the states of all other members, sorted by ID.

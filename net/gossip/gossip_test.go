@@ -233,7 +233,7 @@ func TestMembersReportsConnectionStates(t *testing.T) {
 		t.Fatalf("%+v", states)
 	}
 	for _, s := range states {
-		if !s.Connected || s.RoundTrip <= 0 || s.Score != 0 || s.Out != 1 {
+		if !s.Connected || s.RoundTrip <= 0 {
 			t.Errorf("%+v", s)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/net/peer"
 )
 
 var epoch = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -91,8 +92,8 @@ func TestFaultsMuteForLonger(t *testing.T) {
 			t.Errorf("fault %d: muted for %g s, want %g", i+1, got, want)
 		}
 	}
-	if score, muted := a.status(epoch); score != -15 || !muted.Equal(epoch.Add(10*time.Minute)) {
-		t.Errorf("%d, muted until %s", score, muted)
+	if a.faults != 15 || !a.mutedUntil.Equal(epoch.Add(10*time.Minute)) {
+		t.Errorf("%g faults, muted until %s", a.faults, a.mutedUntil)
 	}
 	for after, want := range map[time.Duration]bool{0: false, 9 * time.Minute: false, 10 * time.Minute: true} {
 		b := newRateLimiter(Limits{}.withDefaults(), epoch)
@@ -128,17 +129,19 @@ func TestBadMessagesMute(t *testing.T) {
 			must.Do(t, bad.net.Send(nodes[0].host.ID(), []byte(text)))
 		}
 	}
+	faultsOf := func(id peer.ID) (faults float64, wasMuted bool) {
+		a := nodes[0].net.member(id).limiter
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		return a.faults, !a.mutedUntil.IsZero() // the one-second mute may have expired already
+	}
 	must.Become(t, "muted", func() bool {
-		for _, s := range nodes[0].net.Members() {
-			if s.ID == bad.host.ID() {
-				return !s.MutedUntil.IsZero() && s.Score < -toleratedFaults // the one-second mute may have expired already
-			}
-			if s.Score != 0 {
-				t.Errorf("an honest member has %d", s.Score)
-			}
-		}
-		return false
+		faults, wasMuted := faultsOf(bad.host.ID())
+		return wasMuted && faults > toleratedFaults
 	})
+	if faults, _ := faultsOf(nodes[1].host.ID()); faults != 0 {
+		t.Errorf("an honest member has %g faults", faults)
+	}
 	must.Do(t, nodes[1].net.Spread([]byte("honest")))
 	nodes[0].awaitText("honest")
 }

@@ -36,8 +36,7 @@ type member struct {
 
 	serving sync.Mutex // held while a stream of the member is served
 
-	sent, received atomic.Uint64
-	lastMessageAt  atomic.Int64 // in Unix nanoseconds
+	lastMessageAt atomic.Int64 // in Unix nanoseconds
 
 	mu        sync.Mutex
 	addresses []string
@@ -100,13 +99,10 @@ func (m *member) isPresent(now time.Time) bool {
 }
 
 func (m *member) state(now time.Time) State {
-	score, muted := m.limiter.status(now)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return State{
-		ID: m.id, Connected: m.connected, RoundTrip: m.roundTrip, Score: score, MutedUntil: muted, In: m.received.Load(), Out: m.sent.Load(),
-		Silent: min(now.Sub(m.lastAnswerAt), now.Sub(time.Unix(0, m.lastMessageAt.Load()))),
-	}
+	silent := min(now.Sub(m.lastAnswerAt), now.Sub(time.Unix(0, m.lastMessageAt.Load())))
+	return State{ID: m.id, Connected: m.connected, RoundTrip: m.roundTrip, Silent: silent}
 }
 
 // run keeps a stream to the member open until the member is removed.
@@ -155,21 +151,9 @@ func (m *member) sendLoop(s peer.Stream, readErr <-chan error) error {
 	ticker := time.NewTicker(pingInterval)
 	defer ticker.Stop()
 	for {
-		for f, ok := m.queue.pop(time.Now()); ok; f, ok = m.queue.pop(time.Now()) {
-			batch := []frame{f}
-			for size := len(f.data); size < writeStep; size += len(f.data) {
-				if f, ok = m.queue.pop(time.Now()); !ok {
-					break
-				}
-				batch = append(batch, f)
-			}
+		for batch := m.queue.popBatch(time.Now()); len(batch) > 0; batch = m.queue.popBatch(time.Now()) {
 			if err := writeFrames(s, batch...); err != nil {
 				return err
-			}
-			for _, f := range batch {
-				if f.kind == kindMessage {
-					m.sent.Add(1)
-				}
 			}
 		}
 		select {

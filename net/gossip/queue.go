@@ -76,6 +76,18 @@ func (q *queue) pop(now time.Time) (frame, bool) {
 	return frame{}, false
 }
 
+// popBatch removes and returns the next frames, enough for one write.
+func (q *queue) popBatch(now time.Time) (batch []frame) {
+	for size := 0; size < writeStep; {
+		f, ok := q.pop(now)
+		if !ok {
+			break
+		}
+		batch, size = append(batch, f), size+len(f.data)
+	}
+	return batch
+}
+
 // dropUrgent drops all queued requests, the frames that pushUrgent has added.
 func (q *queue) dropUrgent() {
 	q.mu.Lock()

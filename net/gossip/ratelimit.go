@@ -50,14 +50,6 @@ func take(bucket *rate.Limiter, now time.Time, n int) time.Duration {
 	return bucket.ReserveN(now, n).DelayFrom(now)
 }
 
-// decay lowers the faults for the time elapsed until now. The caller holds the lock.
-func (a *rateLimiter) decay(now time.Time) {
-	if elapsed := now.Sub(a.decayedAt); elapsed > 0 {
-		a.faults *= math.Exp2(-elapsed.Seconds() / faultHalfLife.Seconds())
-		a.decayedAt = now
-	}
-}
-
 // admit takes the tokens for a message. It returns how long to pause before the next read, and whether the
 // message is accepted, which is false while the member is muted.
 func (a *rateLimiter) admit(now time.Time, messages, sizeBytes int) (wait time.Duration, accepted bool) {
@@ -70,7 +62,10 @@ func (a *rateLimiter) admit(now time.Time, messages, sizeBytes int) (wait time.D
 func (a *rateLimiter) recordFault(now time.Time) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.decay(now)
+	if elapsed := now.Sub(a.decayedAt); elapsed > 0 {
+		a.faults *= math.Exp2(-elapsed.Seconds() / faultHalfLife.Seconds())
+		a.decayedAt = now
+	}
 	a.faults++
 	over := a.faults - toleratedFaults
 	if over <= 0 {
@@ -84,12 +79,4 @@ func (a *rateLimiter) recordFault(now time.Time) time.Duration {
 		a.mutedUntil = until
 	}
 	return wait
-}
-
-// status returns the member's score, and the time until which it is muted.
-func (a *rateLimiter) status(now time.Time) (score int, muted time.Time) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.decay(now)
-	return -int(math.Ceil(a.faults - 0.05)), a.mutedUntil
 }

@@ -36,7 +36,6 @@ func (n *Net) receiveSpread(from peer.ID, data []byte) bool {
 
 // receive passes a message to the handler.
 func (m *member) receive(message []byte) Verdict {
-	m.received.Add(1)
 	m.lastMessageAt.Store(time.Now().UnixNano())
 	verdict := m.net.handler.Receive(m.id, message)
 	m.score(verdict)
