@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -69,21 +70,13 @@ func (s *source) object(ctx context.Context, h object.Hash) (data, seal []byte, 
 
 	s.singles.Add(1)
 	if data == nil && string(seal) == lackingSeal {
-		return nil, nil, lackingError{}
+		// The other side's repository is shallow.
+		return nil, nil, problem.Mark(&RemoteError{Code: CodeLacking, Text: "it is older than the history there"}, store.ErrNotFound)
 	}
 	if data == nil {
 		return nil, nil, fmt.Errorf("%s: %w on the remote", h, store.ErrNotFound)
 	}
 	return data, seal, nil
-}
-
-// lackingError reports an object that the other side lacks because its repository is shallow.
-type lackingError struct{}
-
-func (lackingError) Error() string { return "it is older than the history there" }
-
-func (e lackingError) Unwrap() []error {
-	return []error{&RemoteError{Code: CodeLacking, Text: e.Error()}, store.ErrNotFound}
 }
 
 // fetchOne requests one object, and adds it to s, the temporary store for received objects. data is nil if
