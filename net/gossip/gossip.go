@@ -102,9 +102,7 @@ func Join(o Options) (*Net, error) {
 	if !isName(o.Name) {
 		return nil, fmt.Errorf("gossip: %q is not the name of a network", o.Name)
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	n := &Net{host: o.Host, name: o.Name, handler: o.Handler, limits: o.Limits.withDefaults(), log: o.Log, members: map[peer.ID]*member{}}
 	n.runID = rand.Uint64()
 	n.ctx, n.cancel = context.WithCancel(context.Background())

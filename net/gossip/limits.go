@@ -1,6 +1,9 @@
 package gossip
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Limits bounds the resources that members can use. A zero field selects the default.
 type Limits struct {
@@ -25,21 +28,14 @@ type Limits struct {
 }
 
 func (l Limits) withDefaults() Limits {
-	or := func(n *int, otherwise int) {
-		if *n <= 0 {
-			*n = otherwise
-		}
-	}
-	or(&l.MessageBytes, 16<<20)
-	or(&l.GossipBytes, 48<<10)
-	or(&l.RequestBytes, 1<<20)
-	or(&l.QueueBytes, 32<<20)
-	or(&l.QueueMessages, 1024)
-	or(&l.MessagesPerSecond, 2000)
-	or(&l.BytesPerSecond, 32<<20)
-	or(&l.Requests, 8)
-	if l.MessageTTL <= 0 {
-		l.MessageTTL = 10 * time.Second
-	}
+	l.MessageBytes = cmp.Or(l.MessageBytes, 16<<20)
+	l.GossipBytes = cmp.Or(l.GossipBytes, 48<<10)
+	l.RequestBytes = cmp.Or(l.RequestBytes, 1<<20)
+	l.QueueBytes = cmp.Or(l.QueueBytes, 32<<20)
+	l.QueueMessages = cmp.Or(l.QueueMessages, 1024)
+	l.MessageTTL = cmp.Or(l.MessageTTL, 10*time.Second)
+	l.MessagesPerSecond = cmp.Or(l.MessagesPerSecond, 2000)
+	l.BytesPerSecond = cmp.Or(l.BytesPerSecond, 32<<20)
+	l.Requests = cmp.Or(l.Requests, 8)
 	return l
 }

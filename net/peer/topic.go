@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -74,9 +75,7 @@ func topicParameters() pubsub.GossipSubParams {
 
 // Join joins a topic. The caller must close the topic before the host.
 func (h *Host) Join(opts TopicOptions) (*Topic, error) {
-	if opts.Log == nil {
-		opts.Log = slog.New(slog.DiscardHandler)
-	}
+	opts.Log = cmp.Or(opts.Log, slog.New(slog.DiscardHandler))
 	t := &Topic{opts: opts}
 	ctx, cancel := context.WithCancel(h.ctx)
 	t.cancel = cancel

@@ -53,9 +53,7 @@ type ClientOptions struct {
 }
 
 func (o ClientOptions) withDefaults() ClientOptions {
-	if o.MaxBytes <= 0 {
-		o.MaxBytes = 64 << 30
-	}
+	o.MaxBytes = cmp.Or(o.MaxBytes, 64<<30)
 	o.Attempts = cmp.Or(o.Attempts, 5)
 	if o.Wait == nil {
 		o.Wait = wait
