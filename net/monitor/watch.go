@@ -11,6 +11,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/net/replica"
 	"aergo/ops/mempool"
 	"aergo/repo"
@@ -84,10 +85,7 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 		n.Joining = true
 		if w.node.Awaited != nil {
 			w.readDirectory(ctx)
-			for _, k := range w.node.Awaited() {
-				n.Awaited = append(n.Awaited, w.names[k])
-			}
-			n.Awaited = slices.Compact(slices.Sorted(slices.Values(n.Awaited)))
+			n.Awaited = slices.Compact(slices.Sorted(slices.Values(lists.Map(w.node.Awaited(), w.nameOf))))
 		}
 		return out
 	}
@@ -102,9 +100,7 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 		n.Election = &repo.NetworkElection{IsRanked: e.IsRanked, Seats: e.Seats, End: e.End, BySlot: e.BySlot}
 	}
 	n.Behind, n.BehindFor = w.catchUp.update(s.HeadHeight, s.FinalElsewhere, time.Now())
-	for _, k := range s.Coming {
-		n.Coming = append(n.Coming, w.names[k])
-	}
+	n.Coming = lists.Map(s.Coming, w.nameOf)
 
 	n.Delegates, n.Peers = listDelegates(s, w.names), w.node.Peers()
 	addReports(n, s)
@@ -121,6 +117,8 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 	w.addQueue(n, out.Flow, answered)
 	return out
 }
+
+func (w *watcher) nameOf(k key.Public) string { return w.names[k] }
 
 // addQueue fills in n.Queue: the waiting work, and how long it has been stalled.
 func (w *watcher) addQueue(n *repo.NetworkInfo, flow mempool.Flow, answered bool) {

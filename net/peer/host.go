@@ -22,6 +22,7 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 )
 
@@ -92,9 +93,7 @@ func New(opts Options) (*Host, error) {
 	if opts.Identity.key == nil || opts.Known == nil {
 		return nil, errors.New("peer: a host needs an identity and a file of known peers")
 	}
-	if opts.DialTimeout <= 0 {
-		opts.DialTimeout = 15 * time.Second
-	}
+	opts.DialTimeout = cmp.Or(opts.DialTimeout, 15*time.Second)
 	if opts.Log == nil {
 		opts.Log = slog.DiscardHandler
 	}
@@ -297,10 +296,7 @@ func (h *Host) Disconnect(id ID) error {
 
 // Peers returns the connected peers, sorted.
 func (h *Host) Peers() []ID {
-	var all []ID
-	for _, p := range h.net.Peers() {
-		all = append(all, ID(p.String()))
-	}
+	all := lists.Map(h.net.Peers(), func(p libpeer.ID) ID { return ID(p.String()) })
 	slices.Sort(all)
 	return all
 }

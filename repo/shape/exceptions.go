@@ -32,12 +32,8 @@ type Exception struct {
 // OfExceptions returns the JSON form of exceptions, or nil if there are none.
 func OfExceptions(list []table.Exceptions) []Exceptions {
 	return mapOrNil(list, func(e table.Exceptions) Exceptions {
-		out := Exceptions{Table: e.Table, Column: e.Column, Type: e.Type.String(), Count: e.Count, Cells: []Exception{}}
-		for _, cell := range e.First {
-			comps, _ := rowkey.Decode(cell.Tuple) // cannot fail on the key of a stored row
-			out.Cells = append(out.Cells, Exception{Key(comps), cell.Text})
-		}
-		return out
+		cells := mapSlice(e.First, func(cell table.Exception) Exception { return Exception{storedKey(cell.Tuple), cell.Text} })
+		return Exceptions{Table: e.Table, Column: e.Column, Type: e.Type.String(), Count: e.Count, Cells: cells}
 	})
 }
 

@@ -80,15 +80,13 @@ func OfInterface(c repo.Contract) (Interface, error) {
 
 	out := Interface{
 		Name: c.Name, Hash: c.Hash, Language: c.Language, Closed: c.Closed, Comment: p.Comment,
-		Tables: mapSlice(p.Tables, ofDeclaredTable), Functions: []Function{}, Events: []DeclaredEvent{},
+		Tables: mapSlice(p.Tables, ofDeclaredTable), Functions: []Function{},
+		Events: mapSlice(p.Events(), func(e lang.Event) DeclaredEvent { return DeclaredEvent{e.Name, e.Names} }),
 	}
 	for _, f := range p.Functions {
 		if !f.Private {
 			out.Functions = append(out.Functions, ofFunction(f))
 		}
-	}
-	for _, e := range p.Events() {
-		out.Events = append(out.Events, DeclaredEvent{e.Name, e.Names})
 	}
 	return out, nil
 }
@@ -116,16 +114,13 @@ func ofDeclaredTable(t *lang.Table) DeclaredTable {
 }
 
 func ofFunction(f *lang.Function) Function {
-	out := Function{
+	return Function{
 		Name: f.Name, Comment: f.Comment, Parameters: mapSlice(f.Parameters, ofTyped),
 		Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
 		OnlyAnswers: len(f.Writes)+len(f.Calls) == 0 && !f.Tells && !f.CallsAny && !f.Upgrade,
-		Writes:      cloneNonNil(f.Writes), Calls: []string{}, CallsAny: f.CallsAny, Reentrant: f.Reentrant, Upgrade: f.Upgrade,
+		Writes:      cloneNonNil(f.Writes), CallsAny: f.CallsAny, Reentrant: f.Reentrant, Upgrade: f.Upgrade,
+		Calls: mapSlice(f.Calls, func(c lang.ExternalFunction) string { return c.Contract + "." + c.Function }),
 	}
-	for _, c := range f.Calls {
-		out.Calls = append(out.Calls, c.Contract+"."+c.Function)
-	}
-	return out
 }
 
 func ofTyped(c lang.Column) TypedName { return TypedName(c) }

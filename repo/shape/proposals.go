@@ -80,11 +80,10 @@ type UpdatedProposal struct {
 }
 
 // OfUpdatedProposals returns the JSON form of the proposals in the result of a push.
-func OfUpdatedProposals(all []remote.UpdatedProposal) (out []UpdatedProposal) {
-	for _, u := range all {
-		out = append(out, UpdatedProposal{u.Number, u.Branch, u.Head, u.Failure})
-	}
-	return out
+func OfUpdatedProposals(all []remote.UpdatedProposal) []UpdatedProposal {
+	return mapOrNil(all, func(u remote.UpdatedProposal) UpdatedProposal {
+		return UpdatedProposal{u.Number, u.Branch, u.Head, u.Failure}
+	})
 }
 
 // ProposalAct is an event in the history of a proposal, such as a comment or an approval.

@@ -21,16 +21,16 @@ type Stale struct {
 
 // OfStale returns the JSON form of a list of columns with outdated formula results, or nil if the list is
 // empty.
-func OfStale(list []derived.Stale) (out []Stale) {
-	for _, s := range list {
-		one := Stale{Table: s.Table, Column: s.Column, Count: s.Count}
-		for _, tuple := range s.First {
-			comps, _ := rowkey.Decode(tuple) // cannot fail on the key of a stored row
-			one.Keys = append(one.Keys, Key(comps))
-		}
-		out = append(out, one)
-	}
-	return out
+func OfStale(list []derived.Stale) []Stale {
+	return mapOrNil(list, func(s derived.Stale) Stale {
+		return Stale{Table: s.Table, Column: s.Column, Count: s.Count, Keys: mapOrNil(s.First, storedKey)}
+	})
+}
+
+// storedKey returns the JSON of a stored row's encoded key.
+func storedKey(tuple []byte) json.RawMessage {
+	comps, _ := rowkey.Decode(tuple) // cannot fail on the key of a stored row
+	return Key(comps)
 }
 
 // StaleWords returns a warning that a column holds outdated results of a workbook's formulas.

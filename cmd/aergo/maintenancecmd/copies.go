@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/worktree"
 )
@@ -56,9 +57,7 @@ func (a Commands) repairCopies(ctx context.Context, r repo.API, left *repo.FsckR
 		if err != nil || len(done) == 0 {
 			return err
 		}
-		for _, repair := range done {
-			lines = append(lines, describeRepair(repair))
-		}
+		lines = lists.Map(done, describeRepair)
 
 		written, err := t.Update(ctx, worktree.Cause{})
 		for _, f := range written {

@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/lightclient"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -131,11 +132,7 @@ func (a Commands) checkpoint(ctx context.Context, output, since string, request 
 		if lightclient.IsRefsCheckpoint(data) {
 			return a.writeRefsCheckpoint(data, output, request)
 		}
-		q, err := lightclient.DecodeRequest(data)
-		if err != nil {
-			return err
-		}
-		c, err := lightclient.ReadCheckpoint(q.Checkpoint)
+		q, c, err := decodeCheckpoint("the checkpoint", data)
 		if err != nil {
 			return err
 		}
@@ -250,16 +247,13 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 		return err
 	}
 	out := CheckedJSON{
-		Trust: trustShape(trust, given), Lineage: c.Lineage, Size: c.Log.Size, Root: c.Log.Root, Nodes: []string{},
-		Finality: finalShape(c.Final), Witnesses: []CosignedJSON{}, Unknown: c.Unknown,
+		Trust: trustShape(trust, given), Lineage: c.Lineage, Size: c.Log.Size, Root: c.Log.Root,
+		Nodes: lists.Map(c.Nodes, key.Public.String), Finality: finalShape(c.Final), Witnesses: []CosignedJSON{}, Unknown: c.Unknown,
 	}
 	if against != "" {
 		if out.Since, err = a.checkConsistency(q, c, against, known); err != nil {
 			return err
 		}
-	}
-	for _, k := range c.Nodes {
-		out.Nodes = append(out.Nodes, k.String())
 	}
 	for _, w := range c.Witnesses {
 		signed := CosignedJSON{Name: w.Name}

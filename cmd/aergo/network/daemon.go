@@ -18,6 +18,7 @@ import (
 	"aergo/cmd/aergo/hostcmd"
 	"aergo/cmd/aergo/peoplecmd"
 	"aergo/internal/atomicfile"
+	"aergo/internal/lists"
 	"aergo/net/invite"
 	"aergo/net/peer"
 	"aergo/repo"
@@ -329,12 +330,9 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 		return err
 	}
 	out := DaemonJSON{
-		Peer: string(d.ID()), Addresses: []string{}, Root: settings.Root,
+		Peer: string(d.ID()), Addresses: lists.Map(d.Addresses(), peer.Address.String), Root: settings.Root,
 		Repositories: append([]string{}, names...), Status: d.StatusURL(), Gateway: d.GatewayURL(),
 		Postgres: d.PostgresURL(), Ethereum: d.EthereumURL(),
-	}
-	for _, at := range d.Addresses() {
-		out.Addresses = append(out.Addresses, at.String())
 	}
 	if settings.ReadyFile != "" {
 		if err := writeReady(settings.ReadyFile, out); err != nil {
