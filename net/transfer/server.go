@@ -79,15 +79,9 @@ type Report struct {
 }
 
 func (o ServerOptions) withDefaults() ServerOptions {
-	if o.MaxPushBytes <= 0 {
-		o.MaxPushBytes = 16 << 30
-	}
-	if o.MaxConversations <= 0 {
-		o.MaxConversations = 256
-	}
-	if o.MaxPerPeer <= 0 {
-		o.MaxPerPeer = 64
-	}
+	o.MaxPushBytes = cmp.Or(o.MaxPushBytes, 16<<30)
+	o.MaxConversations = cmp.Or(o.MaxConversations, 256)
+	o.MaxPerPeer = cmp.Or(o.MaxPerPeer, 64)
 	if o.Report == nil {
 		o.Report = func(Report) {}
 	}

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -51,13 +52,7 @@ type Timeouts struct {
 }
 
 func (t Timeouts) withDefaults() Timeouts {
-	or := func(d, otherwise time.Duration) time.Duration {
-		if d <= 0 {
-			return otherwise
-		}
-		return d
-	}
-	return Timeouts{Frame: or(t.Frame, time.Minute), Turn: or(t.Turn, time.Minute), Idle: or(t.Idle, 10*time.Minute)}
+	return Timeouts{Frame: cmp.Or(t.Frame, time.Minute), Turn: cmp.Or(t.Turn, time.Minute), Idle: cmp.Or(t.Idle, 10*time.Minute)}
 }
 
 // wire sends and receives messages. One goroutine may receive while others send.
