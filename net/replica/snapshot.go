@@ -19,6 +19,7 @@ import (
 	"aergo/net/peer"
 	"aergo/net/statemachine"
 	"aergo/ops/finality"
+	"aergo/ops/plumbing"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -295,11 +296,8 @@ func (n *Node) saveFinality(ctx context.Context, s *snapshot, blocks []object.Ha
 // loadSnapshot returns the saved snapshot, and nil if there is none.
 func loadSnapshot(folder billy.Filesystem) (*snapshot, error) {
 	data, err := durable.ReadFile(folder, snapshotFile, maxSnapshotBytes)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
 	if err != nil {
-		return nil, err
+		return nil, plumbing.Ignore(err, os.ErrNotExist)
 	}
 	s, err := readSnapshot(data)
 	if err != nil {

@@ -160,8 +160,7 @@ func readInEpoch(data []byte, height uint64) (*peerMessage, error) {
 	case msgType == msgSubmissions && items == 3:
 		m.submissions = r.Record(codeSubmissions)
 	case msgType == msgPresence && items == 3:
-		presence := term.ReadPresence(r)
-		m.presence = &presence
+		m.presence = new(term.ReadPresence(r))
 	case msgType == msgBusy && items == 3:
 		m.busy = r.Uint()
 		if m.busy == 0 {

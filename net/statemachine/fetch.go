@@ -8,6 +8,7 @@ import (
 
 	"aergo/consensus/directorytree"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -120,10 +121,7 @@ func checkPresent(ctx context.Context, r *plumbing.Repository, change *directory
 
 // headsOf returns the IDs of the blocks to which a change of the Tree of Life points.
 func headsOf(change *directorytree.Change) []object.Hash {
-	var heads []object.Hash
-	for _, b := range change.Branches {
-		heads = append(heads, b.Head)
-	}
+	heads := lists.Map(change.Branches, func(b ref.Branch) object.Hash { return b.Head })
 	for _, t := range change.Tags {
 		heads = append(heads, t.Block)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/problem"
+	"aergo/ops/plumbing"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -127,11 +128,8 @@ func CreateArchive(fs billy.Filesystem, name, kind string, made time.Time) (*Arc
 // owner.
 func checkReplaceable(fs billy.Filesystem, name string) error {
 	info, err := fs.Stat(name)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
 	if err != nil {
-		return err
+		return plumbing.Ignore(err, os.ErrNotExist)
 	}
 	if !durable.IsFile(info) { // for example, a device
 		return fmt.Errorf("%s: %w", name, ErrTaken)

@@ -176,11 +176,8 @@ func Newest(_ context.Context, r *plumbing.Repository) (*lightclient.Finality, e
 // Read reads a lightclient.Finality from a file, nil if there is no such file.
 func Read(fs billy.Filesystem, name string) (*lightclient.Finality, error) {
 	data, err := durable.ReadFile(fs, name, lightclient.MaxFinalityBytes)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
 	if err != nil {
-		return nil, err
+		return nil, plumbing.Ignore(err, os.ErrNotExist)
 	}
 	f, err := lightclient.DecodeFinality(data)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/key"
@@ -173,11 +174,8 @@ func (l tokenLine) String() string {
 // read parses the token file. A missing file has no tokens.
 func (t Tokens) read() ([]tokenLine, error) {
 	f, err := os.Open(t.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
 	if err != nil {
-		return nil, err
+		return nil, plumbing.Ignore(err, fs.ErrNotExist)
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, int64(t.maxBytes)+1))

@@ -74,9 +74,8 @@ func (v *Visit) showPath(m *filesView, at string) error {
 	if err != nil {
 		return err
 	}
-	item := newFileItem(f)
-	m.File = &item
-	if item.Image || !item.Here {
+	m.File = new(newFileItem(f))
+	if m.File.Image || !m.File.Here {
 		return nil
 	}
 	text, cut, err := ReadTextPrefix(v.ctx, v.repo, f.Ref(), previewBytes)

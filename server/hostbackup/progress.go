@@ -2,7 +2,6 @@ package hostbackup
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -10,6 +9,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -33,11 +33,8 @@ type progress struct {
 // readProgress returns the progress of an unfinished restore into a root, or nil.
 func readProgress(root string) (*progress, error) {
 	text, err := os.ReadFile(filepath.Join(root, progressFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
 	if err != nil {
-		return nil, err
+		return nil, plumbing.Ignore(err, fs.ErrNotExist)
 	}
 	p := &progress{}
 	if err := json.Unmarshal(text, p); err != nil {

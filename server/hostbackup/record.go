@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	"aergo/internal/hint"
+	"aergo/ops/plumbing"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/worktree/disk"
@@ -52,11 +52,8 @@ func RecordDaemon(ctx context.Context, h Host) error {
 func readRecord(root string) (record daemonRecord, err error) {
 	at := filepath.Join(root, daemonFolder, recordFile)
 	text, err := os.ReadFile(at)
-	if errors.Is(err, fs.ErrNotExist) {
-		return record, nil
-	}
 	if err != nil {
-		return record, err
+		return record, plumbing.Ignore(err, fs.ErrNotExist)
 	}
 	if err := json.Unmarshal(text, &record); err != nil {
 		return record, hint.With(fmt.Errorf("cannot read the daemon's record of its settings: %s: %w", at, err),

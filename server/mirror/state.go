@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/ops/plumbing"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -105,11 +105,8 @@ func (s *State) planNextRun(every time.Duration, now time.Time) {
 func Read(folder string) ([]State, error) {
 	path := filepath.Join(folder, stateFile)
 	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
 	if err != nil {
-		return nil, err
+		return nil, plumbing.Ignore(err, fs.ErrNotExist)
 	}
 
 	var all []State
