@@ -22,7 +22,7 @@ type Witness struct{ verifier note.Verifier }
 // signatures, or for either type of c2sp.org/tlog-cosignature: Ed25519, or ML-DSA-44, which new witnesses
 // use. The error wraps object.ErrMalformed.
 func ParseWitness(vkey string) (Witness, error) {
-	bad := fmt.Errorf("witness %q: %w", clip(vkey), object.ErrMalformed)
+	bad := fmt.Errorf("witness %.200q: %w", vkey, object.ErrMalformed)
 	name, rest, _ := strings.Cut(vkey, "+")
 	id, encoded, _ := strings.Cut(rest, "+")
 	public, err := base64.StdEncoding.DecodeString(encoded)
@@ -115,5 +115,3 @@ func subtreeMessage(name string, timeSeconds uint64, origin string, size uint64,
 	b = binary.BigEndian.AppendUint64(b, 0)
 	return append(binary.BigEndian.AppendUint64(b, size), root...)
 }
-
-func clip(s string) string { return s[:min(len(s), 200)] }
