@@ -26,7 +26,7 @@ const (
 	insideLines = 26
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1632
+	errorsOrElse = 1631
 
 	// Say why nothing happens.
 	silentCases = 344
