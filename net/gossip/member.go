@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 	"aergo/net/peer"
 )
 
@@ -30,13 +31,12 @@ type member struct {
 	leave        context.CancelFunc
 	queue        *queue
 	limiter      *rateLimiter
-	wake         chan struct{} // receives a value when a new attempt to connect may succeed
+	retry        chan struct{} // receives a value when a new attempt to connect may succeed
 	requestSlots chan struct{} // limits the member's concurrent requests
 
 	serving sync.Mutex // held while a stream of the member is served
 
-	sent, received atomic.Uint64
-	lastMessageAt  atomic.Int64 // in Unix nanoseconds
+	lastMessageAt atomic.Int64 // in Unix nanoseconds
 
 	mu        sync.Mutex
 	addresses []string
@@ -60,7 +60,7 @@ type answer struct {
 func (n *Net) newMember(spec Member) *member {
 	m := &member{
 		net: n, id: spec.ID, addresses: slices.Clone(spec.Addresses), queue: newQueue(n.limits), limiter: newRateLimiter(n.limits, time.Now()),
-		wake: make(chan struct{}, 1), requestSlots: make(chan struct{}, n.limits.Requests), pending: map[uint64]chan answer{},
+		retry: make(chan struct{}, 1), requestSlots: make(chan struct{}, n.limits.Requests), pending: map[uint64]chan answer{},
 	}
 	m.ctx, m.leave = context.WithCancel(n.ctx)
 	return m
@@ -73,7 +73,7 @@ func (m *member) setAddresses(addresses []string) {
 	m.addresses = slices.Clone(addresses)
 	m.mu.Unlock()
 	if changed {
-		m.retryNow()
+		wake.Ring(m.retry)
 	}
 }
 
@@ -98,17 +98,11 @@ func (m *member) isPresent(now time.Time) bool {
 	return now.UnixNano()-m.lastMessageAt.Load() < int64(presenceWindow) && m.isConnected()
 }
 
-// retryNow cuts short the backoff before the next connection attempt.
-func (m *member) retryNow() { signal(m.wake) }
-
 func (m *member) state(now time.Time) State {
-	score, muted := m.limiter.status(now)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return State{
-		ID: m.id, Connected: m.connected, RoundTrip: m.roundTrip, Score: score, MutedUntil: muted, In: m.received.Load(), Out: m.sent.Load(),
-		Silent: min(now.Sub(m.lastAnswerAt), now.Sub(time.Unix(0, m.lastMessageAt.Load()))),
-	}
+	silent := min(now.Sub(m.lastAnswerAt), now.Sub(time.Unix(0, m.lastMessageAt.Load())))
+	return State{ID: m.id, Connected: m.connected, RoundTrip: m.roundTrip, Silent: silent}
 }
 
 // run keeps a stream to the member open until the member is removed.
@@ -122,15 +116,10 @@ func (m *member) run() {
 		wait := backoff.Delay(firstRetry, lastRetry, retries)
 		m.net.log.Debug("cannot open a stream to a member", "network", m.net.name, "peer", string(m.id), "error", err, "retry", wait)
 		// Jitter, since other nodes may have lost their streams at the same time.
-		timer := time.NewTimer(backoff.Jitter(wait))
-		select {
-		case <-timer.C:
-			retries++
-		case <-m.wake:
+		retries++
+		if wake.Await(m.ctx, m.retry, backoff.Jitter(wait)) {
 			retries = 0
-		case <-m.ctx.Done():
 		}
-		timer.Stop()
 	}
 }
 
@@ -162,21 +151,9 @@ func (m *member) sendLoop(s peer.Stream, readErr <-chan error) error {
 	ticker := time.NewTicker(pingInterval)
 	defer ticker.Stop()
 	for {
-		for f, ok := m.queue.pop(time.Now()); ok; f, ok = m.queue.pop(time.Now()) {
-			batch := []frame{f}
-			for size := len(f.data); size < writeStep; size += len(f.data) {
-				if f, ok = m.queue.pop(time.Now()); !ok {
-					break
-				}
-				batch = append(batch, f)
-			}
+		for batch := m.queue.popBatch(time.Now()); len(batch) > 0; batch = m.queue.popBatch(time.Now()) {
 			if err := writeFrames(s, batch...); err != nil {
 				return err
-			}
-			for _, f := range batch {
-				if f.kind == kindMessage {
-					m.sent.Add(1)
-				}
 			}
 		}
 		select {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 	"aergo/net/peer"
 )
 
@@ -35,7 +36,6 @@ func (n *Net) receiveSpread(from peer.ID, data []byte) bool {
 
 // receive passes a message to the handler.
 func (m *member) receive(message []byte) Verdict {
-	m.received.Add(1)
 	m.lastMessageAt.Store(time.Now().UnixNano())
 	verdict := m.net.handler.Receive(m.id, message)
 	m.score(verdict)
@@ -108,7 +108,7 @@ func (c *inboundStream) serve(ctx context.Context) error {
 			return err
 		}
 		if first {
-			m.retryNow() // the member is online
+			wake.Ring(m.retry) // the member is online
 			m.net.topic.AddPeer(m.id)
 		}
 		wait, accepted := m.limiter.admit(time.Now(), 1, headerBytes+len(f.data))

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/consensus/term"
+	"aergo/internal/backoff"
 	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/internal/wake"
@@ -212,9 +214,7 @@ func New(o Options) (*Node, error) {
 	if o.Clock == nil {
 		o.Clock = time.Now
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	n := &Node{
 		opts: o, log: o.Log, genesis: o.Protocol.Genesis(), inputs: make(chan func(), 1024), worker: newWorker(),
 		quit: make(chan struct{}), ended: make(chan struct{}), ready: make(chan struct{}),
@@ -314,9 +314,11 @@ func (n *Node) tickInterval() time.Duration {
 }
 
 // awaitReady waits until the engine runs. The error is ErrStopped or that of ctx.
-func (n *Node) awaitReady(ctx context.Context) error {
+func (n *Node) awaitReady(ctx context.Context) error { return n.awaitClosed(ctx, n.ready) }
+
+func (n *Node) awaitClosed(ctx context.Context, done <-chan struct{}) error {
 	select {
-	case <-n.ready:
+	case <-done:
 		return nil
 	case <-n.quit:
 		return ErrStopped
@@ -342,14 +344,7 @@ func (n *Node) awaitInLoop(ctx context.Context, fn func()) error {
 	if !n.runInLoop(func() { fn(); close(done) }) {
 		return ErrStopped
 	}
-	select {
-	case <-done:
-		return nil
-	case <-n.quit:
-		return ErrStopped
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return n.awaitClosed(ctx, done)
 }
 
 // start creates the consensus engine from the node's journal. If there is no journal, it starts from the
@@ -485,12 +480,7 @@ const repeatSlots = 16
 
 func (n *Node) repeatSubmissions(ctx context.Context) {
 	var oldest []byte // the oldest open batch at the previous check
-	for {
-		select {
-		case <-time.After(repeatSlots * n.slotDuration()):
-		case <-ctx.Done():
-			return
-		}
+	for backoff.Sleep(ctx, repeatSlots*n.slotDuration()) == nil {
 		n.yield("repeat")
 		if !n.hasOpenSubmissions.Load() {
 			continue

@@ -5,14 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-
-	lru "github.com/hashicorp/golang-lru/v2"
+	"strings"
 
 	"aergo/branch"
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/epoch"
 	"aergo/consensus/term"
+	"aergo/internal/cache"
+	"aergo/internal/lists"
+	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -54,17 +56,11 @@ type Charter struct {
 // CharterAt returns the [Charter], the rules that govern a network, as of two blocks: the argument service is
 // a block of the Directory, and the argument head is a block of the default branch.
 func CharterAt(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
-	cache := plumbing.Shared(r, newCharterCache)
 	at := charterKey{service, head, r.ContentVersion()}
-	if c, ok := cache.Get(at); ok {
-		return c, nil
-	}
-
-	c, err := readCharter(ctx, r, service, head)
+	c, err := remember(plumbing.Shared(r, newCaches).charters, at, func() (*Charter, error) { return readCharter(ctx, r, service, head) })
 	if err != nil {
 		return nil, fmt.Errorf("charter: %w", err)
 	}
-	cache.Add(at, c)
 	return c, nil
 }
 
@@ -144,7 +140,7 @@ func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 		return err
 	}
 	if len(producers) < len(c.seated) {
-		c.Producers = namesOf(producers)
+		c.Producers = lists.Map(producers, nameOf)
 	}
 
 	if err := c.findExcluded(ctx); err != nil {
@@ -242,26 +238,20 @@ func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64
 	if may, err := c.governor.callBool(ctx, mayProduce, encodeText(who.Identity), encodeUint(height)); may {
 		return plumbing.Ignore(err, ErrNoAnswer)
 	}
-	return deniedError{c.governor.name, who.Identity, height, namesOf(allowed)}
+	return problem.Mark(fmt.Errorf("the contract %s assigns the block at height %d to %s, not to %s",
+		c.governor.name, height, strings.Join(lists.Map(allowed, nameOf), " or "), who.Identity), ErrDenied)
 }
 
-func namesOf(all []*directory.Identity) []string {
-	var names []string
-	for _, i := range all {
-		names = append(names, i.Name)
-	}
-	return names
-}
+func nameOf(i *directory.Identity) string { return i.Name }
 
 // producers returns the seated delegates that may make the block at a height.
 func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Identity, error) {
 	if n := c.Directory.Network(); n.HasLeader() && c.governor.hasFunction(mayProduce) {
-		return nil, noAnswerError{
-			fmt.Sprintf("with the engine %s only the leader makes blocks, so %s is used and %s is ignored", n.Engine, maySit, mayProduce),
-		}
+		return nil, noAnswerError(
+			fmt.Sprintf("with the engine %s only the leader makes blocks, so %s is used and %s is ignored", n.Engine, maySit, mayProduce))
 	}
 	if c.followsTerms() && c.governor.hasFunction(mayProduce) {
-		return nil, noAnswerError{fmt.Sprintf("every delegate must be able to end a term, so %s is ignored", mayProduce)}
+		return nil, noAnswerError(fmt.Sprintf("every delegate must be able to end a term, so %s is ignored", mayProduce))
 	}
 	return c.governor.filterAllowed(ctx, mayProduce, c.seated, encodeUint(height))
 }
@@ -297,7 +287,12 @@ type charterKey struct {
 // not final yet.
 const charterCacheSize = 128
 
-func newCharterCache(*plumbing.Repository) *lru.Cache[charterKey, *Charter] {
-	cache, _ := lru.New[charterKey, *Charter](charterCacheSize) // fails only for a size below 1
-	return cache
+// caches are shared by all handles of a repository.
+type caches struct {
+	charters cache.LRU[charterKey, *Charter]
+	tariffs  cache.LRU[tariffKey, *Tariff]
+}
+
+func newCaches(*plumbing.Repository) *caches {
+	return &caches{cache.NewLRU[charterKey, *Charter](charterCacheSize), cache.NewLRU[tariffKey, *Tariff](tariffCacheSize)}
 }

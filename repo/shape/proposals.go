@@ -80,11 +80,10 @@ type UpdatedProposal struct {
 }
 
 // OfUpdatedProposals returns the JSON form of the proposals in the result of a push.
-func OfUpdatedProposals(all []remote.UpdatedProposal) (out []UpdatedProposal) {
-	for _, u := range all {
-		out = append(out, UpdatedProposal{u.Number, u.Branch, u.Head, u.Failure})
-	}
-	return out
+func OfUpdatedProposals(all []remote.UpdatedProposal) []UpdatedProposal {
+	return mapOrNil(all, func(u remote.UpdatedProposal) UpdatedProposal {
+		return UpdatedProposal{u.Number, u.Branch, u.Head, u.Failure}
+	})
 }
 
 // ProposalAct is an event in the history of a proposal, such as a comment or an approval.
@@ -116,9 +115,8 @@ type ProposalCommit struct {
 // OfProposalDetails returns the JSON form of one proposal.
 func OfProposalDetails(d proposal.Details) ProposalDetails {
 	out := ProposalDetails{
-		Proposal: OfProposal(d.Proposal), Commits: []ProposalCommit{}, Conflicts: d.Conflicts, Backfills: d.Backfills, Settled: d.Settled,
-		Workbooks: d.Workbooks,
-		Untried:   d.Untried, Statements: d.Statements,
+		Proposal: OfProposal(d.Proposal), Commits: mapSlice(d.Commits, ofProposalCommit), Conflicts: d.Conflicts, Backfills: d.Backfills,
+		Settled: d.Settled, Workbooks: d.Workbooks, Untried: d.Untried, Statements: d.Statements,
 	}
 	for i := range d.Events {
 		e := &d.Events[i]
@@ -126,9 +124,6 @@ func OfProposalDetails(d proposal.Details) ProposalDetails {
 			Kind: e.Kind, By: e.Name, Key: e.By.String(), Time: e.Time, Head: e.Head, Title: e.Title, Text: e.Text,
 			Table: e.Cell.Table, Row: e.Cell.Row, Field: e.Cell.Field, Signed: e.Signed, Stale: e.Stale, Weight: e.Weight,
 		})
-	}
-	for _, c := range d.Commits {
-		out.Commits = append(out.Commits, ofProposalCommit(c))
 	}
 	for _, x := range d.Discards {
 		out.Discards = append(out.Discards, ProposalDiscard{ofProposalCommit(x.Commit), cloneNonNil(x.Tables)})
