@@ -21,11 +21,11 @@ var ErrMayNotAct = hint.With(errors.New("this identity may not make changes"),
 // act, except in a network, where a node and its operator share one key. now returns the time in milliseconds
 // since 1970, and is called only if the identity's validity is limited.
 func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
-	if k == d.Owner.Key || len(d.identities) == 0 {
+	if k == d.Owner.Key || d.identities.len() == 0 {
 		return nil
 	}
 	record, known := d.Record(k)
-	i := d.identities[record.Identity]
+	i := d.Identity(record.Identity)
 	isCurrent := known && i != nil && record.State == Current
 	if isServer := isCurrent && i.Kind == Server; record.State != Revoked && !isServer && d.anyoneWrites() {
 		return nil // a grant to anyone needs no identity
@@ -61,7 +61,7 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 
 // anyoneWrites reports whether there are branches on which anyone may write.
 func (v *View) anyoneWrites() bool {
-	return slices.ContainsFunc(v.grants, func(g Grant) bool { return g.Subject == Anyone && g.May >= Write })
+	return slices.ContainsFunc(v.GrantsTo(nil), func(g Grant) bool { return g.May >= Write })
 }
 
 // SharedAddress returns an address that two servers both use, and their names. It returns false if there is

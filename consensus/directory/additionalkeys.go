@@ -23,7 +23,7 @@ type KeyOf struct {
 // key, starting with d and continuing upstream.
 func (d *Directory) IsKept(k Key) bool {
 	for at := d; at != nil; at = at.Source() {
-		if r := at.keys[k]; r != nil {
+		if r := at.record(k); r != nil {
 			return r.Kept
 		}
 	}
@@ -32,7 +32,7 @@ func (d *Directory) IsKept(k Key) bool {
 
 // isAdditionalKey reports whether r is a current key other than the primary key of its identity.
 func (v *View) isAdditionalKey(r *KeyRecord) bool {
-	i := v.identities[r.Identity]
+	i := v.Identity(r.Identity)
 	return r.State == Current && i != nil && i.Key != r.Key
 }
 
@@ -42,7 +42,7 @@ func (v *View) currentKeys(name string) []KeyRecord {
 }
 
 func (a *specBuilder) attach(k KeyOf) ([]table.Spec, error) {
-	switch known := a.identities[k.Name]; {
+	switch known := a.Identity(k.Name); {
 	case k.Name == a.Owner.Name, known != nil && known.Kind == Server:
 		return nil, hint.With(fmt.Errorf("identity %s: %w: the owner and servers can have only one key", k.Name, ErrBadChange),
 			"to replace the key, run aergo directory rotate NAME --key KEY")
@@ -63,12 +63,12 @@ func (a *specBuilder) attach(k KeyOf) ([]table.Spec, error) {
 }
 
 func (a *specBuilder) detach(k KeyOf) ([]table.Spec, error) {
-	if r := a.keys[k.Key]; r == nil || r.Identity != k.Name || r.State != Current {
+	if r := a.record(k.Key); r == nil || r.Identity != k.Name || r.State != Current {
 		return nil, hint.With(fmt.Errorf("key %x: %w: it is not a current key of %s", k.Key[:4], ErrBadChange, k.Name),
 			"check the key and the name; aergo directory show lists the identities and their keys")
 	}
 	specs := []table.Spec{a.keySpec(k.Key, k.Name, Revoked, 0)}
-	if a.identities[k.Name].Key != k.Key {
+	if a.Identity(k.Name).Key != k.Key {
 		return specs, nil
 	}
 

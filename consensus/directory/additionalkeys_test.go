@@ -15,8 +15,8 @@ func keptByHost(r KeyRecord) KeyRecord {
 
 func TestFurtherKeysStandForThePerson(t *testing.T) {
 	d := foundedBy(1, "ada", nil, keyRecord(2, "ben", Current), keptByHost(keyRecord(3, "ben", Current)), keyRecord(4, "ben", Revoked))
-	d.grants = []Grant{{"ben", "*", Write}}
-	must.Do(t, d.check(&d.View))
+	d.setGrants([]Grant{{"ben", "*", Write}})
+	must.Do(t, d.check())
 
 	for n, counts := range map[byte]bool{2: true, 3: true, 4: false} {
 		k := keyOf(n)
@@ -47,8 +47,8 @@ func TestFurtherAndKeptKeysNeedTheirEdition(t *testing.T) {
 
 func TestCheckRestrictsFurtherAndKeptKeys(t *testing.T) {
 	server := viewOf(keyRecord(2, "hal", Current), keyRecord(3, "hal", Current))
-	server.identities["hal"].Kind = Server
-	if server.check(server) == nil {
+	server.Identity("hal").Kind = Server
+	if server.check() == nil {
 		t.Error("a server has two keys")
 	}
 	if err := viewOf(keyRecord(1, "ada", Current), keyRecord(3, "ada", Current)).checkOwner(keyOf(1)); !errors.Is(err, ErrInvalid) {

@@ -16,7 +16,7 @@ func withOpenAmendment(t *testing.T) *Directory {
 	t.Helper()
 	d := networkDirectory()
 	d.Height, d.candidates["hal"].Resigned = 9, false
-	must.Do(t, d.check(&d.View))
+	must.Do(t, d.check())
 	d.amendments = []Amendment{
 		{Number: 1, By: "ada", Settings: []Setting{{SettingSeats, "5"}}, Until: 5000, Voters: []string{"ada", "hal"}, Yes: []string{"ada"}},
 	}
@@ -170,12 +170,12 @@ func TestSeatedVoters(t *testing.T) {
 
 func TestServerAt(t *testing.T) {
 	d := networkDirectory()
-	d.identities["hal"].Addresses = []string{"aergo://PEER@hal.example:1/stock"}
+	d.Identity("hal").Addresses = []string{"aergo://PEER@hal.example:1/stock"}
 	for address, want := range map[string]bool{
 		"aergo://hal.example:1/stock": true, "aergo://PEER/stock": true, "aergo://PEER@10.0.0.1:1/stock": true,
 		"aergo://hal.example:2/stock": false, "aergo://OTHER@hal.example:1/stock": false, "/srv/stock": false,
 	} {
-		if got := d.ServerAt(address) == d.identities["hal"]; got != want {
+		if got := d.ServerAt(address) == d.Identity("hal"); got != want {
 			t.Errorf("%s leads to hal: %v", address, got)
 		}
 	}

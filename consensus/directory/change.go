@@ -164,7 +164,7 @@ func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 			return nil, hint.With(fmt.Errorf("role %w", err), "name the role with letters, digits and . _ - @; repeat --role to give several")
 		}
 	}
-	known := a.identities[i.Name]
+	known := a.Identity(i.Name)
 	if i.Key == (Key{}) && known != nil {
 		i.Key = known.Key
 	}
@@ -198,7 +198,7 @@ func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 // checkKeyFree returns an error if a key belongs to another identity. The founder's key belongs to the
 // founder even if no row records that yet.
 func (a *specBuilder) checkKeyFree(k Key, name string) error {
-	if r := a.keys[k]; r != nil {
+	if r := a.record(k); r != nil {
 		err := fmt.Errorf("key %x: %w: it is a %s key of %s", k[:4], ErrKeyTaken, r.State, r.Identity)
 		if r.Identity == name {
 			return hint.With(err, "a revoked or replaced key cannot be reused; run aergo directory key NEWNAME to create a new one")
@@ -214,7 +214,7 @@ func (a *specBuilder) checkKeyFree(k Key, name string) error {
 func (a *specBuilder) grant(g Grant) ([]table.Spec, error) {
 	row := table.Spec{Table: tableGrants, Key: []rowkey.Component{rowkey.Text(g.Subject), rowkey.Text(g.Pattern)}}
 	if g.May == None {
-		if !slices.ContainsFunc(a.grants, func(h Grant) bool { return h.Subject == g.Subject && h.Pattern == g.Pattern }) {
+		if !slices.ContainsFunc(a.Grants(), func(h Grant) bool { return h.Subject == g.Subject && h.Pattern == g.Pattern }) {
 			return nil, fmt.Errorf("grant to %s on %q: %w", g.Subject, g.Pattern, ErrUnknown)
 		}
 		row.Code = table.Del
@@ -223,7 +223,7 @@ func (a *specBuilder) grant(g Grant) ([]table.Spec, error) {
 	if err := CheckGrant(g); err != nil {
 		return nil, err
 	}
-	if !isGroup(g.Subject) && a.identities[g.Subject] == nil && !a.added[g.Subject] {
+	if !isGroup(g.Subject) && a.Identity(g.Subject) == nil && !a.added[g.Subject] {
 		return nil, fmt.Errorf("%q: %w", g.Subject, ErrUnknown)
 	}
 	row.Code, row.Fields = table.Put, []value.Field{textValue(fieldMay, g.May.String())}
@@ -231,7 +231,7 @@ func (a *specBuilder) grant(g Grant) ([]table.Spec, error) {
 }
 
 func (a *specBuilder) rotate(r Rotation) ([]table.Spec, error) {
-	known := a.identities[r.Name]
+	known := a.Identity(r.Name)
 	if known == nil && r.Name == a.Founder.Name {
 		known = &Identity{Name: r.Name, Kind: Client, Key: a.Founder.Key}
 	}
@@ -270,7 +270,7 @@ func (a *specBuilder) replace(server Identity) ([]table.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	known := a.identities[server.Name]
+	known := a.Identity(server.Name)
 	if known == nil || known.Kind != Server {
 		return nil, hint.With(fmt.Errorf("identity %s: %w: it is not a server", server.Name, ErrBadChange),
 			"give the name of a server; aergo directory show lists the identities")
@@ -283,7 +283,7 @@ func (a *specBuilder) replace(server Identity) ([]table.Spec, error) {
 }
 
 func (a *specBuilder) revoke(name string) ([]table.Spec, error) {
-	known := a.identities[name]
+	known := a.Identity(name)
 	switch {
 	case known == nil && name == a.Founder.Name, known != nil && known.Key == a.Owner.Key:
 		return nil, hint.With(fmt.Errorf("%w: the owner's key cannot be revoked, only rotated", ErrBadChange),
@@ -329,7 +329,7 @@ func (a *specBuilder) keySpec(k Key, name string, state KeyState, until uint64) 
 	fields := []value.Field{
 		textValue(fieldIdentity, name), textValue(fieldState, string(state)), {Name: fieldChanged, Enc: value.AppendUint(nil, a.height)},
 	}
-	if old := a.keys[k]; old != nil && old.Kept || old == nil && a.kept && state == Current {
+	if old := a.record(k); old != nil && old.Kept || old == nil && a.kept && state == Current {
 		fields = append(fields, value.Field{Name: fieldKept, Enc: value.AppendBool(nil, true)})
 	}
 	if until != 0 {

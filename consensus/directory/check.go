@@ -1,6 +1,10 @@
 package directory
 
-import "fmt"
+import (
+	"fmt"
+
+	"aergo/internal/lists"
+)
 
 // Check returns an error if a Directory block may not change the Directory's content from before to after.
 // Check holds the built-in rules for changes, whereas ReadView checks each [View] by itself. height is the
@@ -11,9 +15,10 @@ import "fmt"
 // rotated but not revoked, and the owner's validity is unlimited. Network parameters change only by
 // amendments (checkElection).
 func Check(founder Key, before, after *View, height uint64) error {
-	for k, old := range before.keys {
-		now := after.keys[k]
-		switch {
+	changed := after.changedSince(before)
+	for _, k := range changed {
+		switch old, now := before.record(k), after.record(k); {
+		case old == nil: // the second loop checks a new key
 		case now == nil:
 			return fmt.Errorf("%w: key %x was removed", ErrInvalid, k[:4])
 		case now.Identity != old.Identity:
@@ -25,9 +30,8 @@ func Check(founder Key, before, after *View, height uint64) error {
 			return fmt.Errorf("%w: key %x cannot become %s again", ErrInvalid, k[:4], now.State)
 		}
 	}
-	for k, now := range after.keys {
-		old := before.keys[k]
-		switch {
+	for _, k := range changed {
+		switch old, now := before.record(k), after.record(k); {
 		case old != nil && *old == *now:
 			continue
 		case now.Changed != height:
@@ -44,13 +48,26 @@ func Check(founder Key, before, after *View, height uint64) error {
 	return checkElection(founder, before, after, height)
 }
 
+// changedSince returns at least the keys whose rows differ between before and v.
+func (v *View) changedSince(before *View) []Key {
+	if !v.base.IsZero() && v.base == before.root {
+		return v.changed
+	}
+	return keysOf(before, v)
+}
+
+// keysOf returns the keys that have rows in a or b, possibly twice.
+func keysOf(a, b *View) []Key {
+	return lists.Map(append(list[*KeyRecord](a.keys, ""), list[*KeyRecord](b.keys, "")...), func(r *KeyRecord) Key { return r.Key })
+}
+
 // checkOwner returns an error if the owner would lose control of the repository.
 func (v *View) checkOwner(founder Key) error {
-	first := v.keys[founder]
+	first := v.record(founder)
 	if first == nil {
 		return nil
 	}
-	switch i := v.identities[first.Identity]; {
+	switch i := v.Identity(first.Identity); {
 	case i.Key == Key{}:
 		return fmt.Errorf("%w: the owner's key cannot be revoked, only rotated", ErrInvalid)
 	case i.Since != 0 || i.Until != 0:

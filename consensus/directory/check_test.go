@@ -10,11 +10,11 @@ func viewOf(keys ...KeyRecord) *View {
 	view := newView()
 	v := &view
 	for _, k := range keys {
-		v.keys[k.Key] = &k
-		i := v.identities[k.Identity]
+		v.addKey(&k)
+		i := v.Identity(k.Identity)
 		if i == nil {
 			i = &Identity{Name: k.Identity, Kind: Client}
-			v.identities[k.Identity] = i
+			v.addIdentity(i)
 		}
 		if k.State == Current {
 			i.Key = k.Key
@@ -76,7 +76,7 @@ func TestCheck(t *testing.T) {
 
 func TestTheOwnerIsValidAlways(t *testing.T) {
 	after := viewOf(KeyRecord{Key: keyOf(1), Identity: "ada", State: Current, Changed: 1})
-	after.identities["ada"].Until = 5
+	after.Identity("ada").Until = 5
 	if err := Check(keyOf(1), viewOf(), after, 1); !errors.Is(err, ErrInvalid) {
 		t.Errorf("error is %v", err)
 	}

@@ -2,9 +2,6 @@ package directory
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
 
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -16,32 +13,19 @@ import (
 func ReadDifference(ctx context.Context, a, b state.Tree) (before, after View, err error) {
 	before, after = newView(), newView()
 	err = state.Diff(ctx, a, b, func(key, old, now []byte) error {
-		_, name, tuple, err := rowkey.Split(key)
-		if err == nil && name != tableIdentities && name != tableKeys && name != tableGrants && name != TableProtections {
+		_, name, _, err := rowkey.Split(key)
+		if err == nil && !isOfPeople(name) && name != TableProtections {
 			return nil
 		}
-
-		comps, undecoded := rowkey.Decode(tuple)
-		if err = errors.Join(err, undecoded); err == nil && old != nil {
-			err = before.readRow(name, comps, row{old})
+		if old != nil {
+			if err := before.readEntry(key, old); err != nil {
+				return err
+			}
 		}
-		if err == nil && now != nil {
-			err = after.readRow(name, comps, row{now})
+		if now == nil {
+			return nil
 		}
-		if err != nil {
-			return fmt.Errorf("%w: table %s: %w", ErrInvalid, name, err)
-		}
-		return nil
+		return after.readEntry(key, now)
 	})
 	return before, after, err
-}
-
-// KeyRecords returns the records of all keys, sorted by the height of their last change.
-func (v *View) KeyRecords() []KeyRecord {
-	all := make([]KeyRecord, 0, len(v.keys))
-	for _, k := range v.keys {
-		all = append(all, *k)
-	}
-	slices.SortFunc(all, compareKeyAge)
-	return all
 }

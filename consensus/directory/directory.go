@@ -12,7 +12,6 @@
 package directory
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -133,7 +132,7 @@ func (d *Directory) Answers(genesis object.Hash) *Directory {
 // that, the upstream Directories. It returns "" for an unknown key, and for a holder whose upstream name
 // belongs to another person here. Blocks of edition 1 use NameOf, and later blocks use Bearer.
 func (d *Directory) NameOf(k Key) string {
-	var names []string // all names in the Directories searched so far
+	var searched []*Directory
 	for at := d; at != nil; at = at.Upstream {
 		name := ""
 		if r, known := at.Record(k); known && r.State != Revoked {
@@ -142,15 +141,12 @@ func (d *Directory) NameOf(k Key) string {
 			name = at.Owner.Name
 		}
 		switch {
-		case name != "" && slices.Contains(names, name):
+		case name != "" && slices.ContainsFunc(searched, func(d *Directory) bool { return d.Owner.Name == name || d.Identity(name) != nil }):
 			return ""
 		case name != "":
 			return name
-		case at.Upstream == nil: // stop early, so that an unknown key does not cost time per member
-			return ""
 		}
-		names = append(names, at.Owner.Name)
-		names = slices.AppendSeq(names, maps.Keys(at.identities))
+		searched = append(searched, at)
 	}
 	return ""
 }

@@ -43,7 +43,7 @@ func TestEditionOfANetwork(t *testing.T) {
 	} {
 		d := networkDirectory()
 		test.change(d)
-		if err := d.check(&d.View); err != nil {
+		if err := d.check(); err != nil {
 			t.Fatal(test.name, err)
 		}
 		if got := d.Edition(); got != test.want {

@@ -88,7 +88,7 @@ func (v *View) Ranking() []*Identity {
 	var all []*Identity
 	for name, c := range v.candidates {
 		if weight[name] > 0 && !c.Resigned && v.keyOf(name) != (Key{}) {
-			all = append(all, v.identities[name])
+			all = append(all, v.Identity(name))
 		}
 	}
 	slices.SortFunc(all, func(a, b *Identity) int {
@@ -136,7 +136,7 @@ func (d *Directory) NamesOf(keys []key.Public) []string {
 
 // keyOf returns the current key of an identity, and zero for none.
 func (v *View) keyOf(name string) Key {
-	if i := v.identities[name]; i != nil {
+	if i := v.Identity(name); i != nil {
 		return i.Key
 	}
 	return Key{}
@@ -193,7 +193,7 @@ func (v *View) checkNetwork() error {
 	}
 	total := uint64(0)
 	for _, a := range v.Allotments() {
-		if v.identities[a.Name] == nil {
+		if v.Identity(a.Name) == nil {
 			return fmt.Errorf("tokens belong to the unknown identity %q", a.Name)
 		}
 		if a.Amount > maxTokens-total {
@@ -202,13 +202,13 @@ func (v *View) checkNetwork() error {
 		total += a.Amount
 	}
 	for _, c := range v.Candidates() {
-		if i := v.identities[c.Name]; i == nil || i.Kind != Server {
+		if i := v.Identity(c.Name); i == nil || i.Kind != Server {
 			return fmt.Errorf("candidate %q is not a registered server", c.Name)
 		}
 	}
 	for _, a := range v.Votes() {
 		switch {
-		case v.identities[a.Name] == nil:
+		case v.Identity(a.Name) == nil:
 			return fmt.Errorf("a vote belongs to the unknown identity %q", a.Name)
 		case a.Stake > v.tokens[a.Name]:
 			return fmt.Errorf("%s stakes %d tokens, but has only %d", a.Name, a.Stake, v.tokens[a.Name])
@@ -244,7 +244,7 @@ func (v *View) checkFounding(founder Key, height uint64) error {
 		return fmt.Errorf("%w: the network is founded at height %d, not %d", ErrInvalid, height, v.network.Founded)
 	}
 	owner := ""
-	if r := v.keys[founder]; r != nil {
+	if r := v.record(founder); r != nil {
 		owner = r.Identity
 	}
 	c, a := v.candidates[owner], v.votes[owner]

@@ -40,7 +40,7 @@ func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 	}
 	specs := f.specsFrom(&Network{})
 	owner := a.Owner.Name
-	if a.identities[owner] != nil || a.added[owner] {
+	if a.Identity(owner) != nil || a.added[owner] {
 		kind := rowSpec(tableIdentities, owner, textValue(fieldKind, string(Server)))
 		kind.Code = table.Put
 		specs = append(specs, kind)
@@ -57,7 +57,7 @@ func (a *specBuilder) checkMember(name string) error {
 	switch {
 	case a.network == nil && !a.founded:
 		return ErrNoNetwork
-	case a.identities[name] == nil && !a.added[name]:
+	case a.Identity(name) == nil && !a.added[name]:
 		return fmt.Errorf("%q: %w", name, ErrUnknown)
 	}
 	return nil
@@ -85,7 +85,7 @@ func (a *specBuilder) setCandidate(c Candidate) ([]table.Spec, error) {
 	if err := a.checkMember(c.Name); err != nil {
 		return nil, err
 	}
-	if i := a.identities[c.Name]; i != nil && i.Kind != Server && !a.added[c.Name] {
+	if i := a.Identity(c.Name); i != nil && i.Kind != Server && !a.added[c.Name] {
 		return nil, hint.With(fmt.Errorf("candidate %s: %w: it is a client, and only servers can produce blocks", c.Name, ErrBadChange),
 			"run aergo network ticket on the machine of its daemon, and have an administrator run aergo network admit TICKET")
 	}

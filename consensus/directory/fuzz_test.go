@@ -13,7 +13,7 @@ import (
 // Reading any row of the Directory gives either a valid entry or an error.
 func FuzzRow(f *testing.F) {
 	d := networkDirectory()
-	must.Do(f, d.check(&d.View))
+	must.Do(f, d.check())
 	for _, c := range []Change{
 		{Allot: &Allotment{"ben", 9}}, {Candidate: &Candidate{Name: "hal", Anchor: object.Hash{4}, Resigned: true}},
 		{Vote: &Vote{"ben", 3, "ada"}}, {Name: &Name{"ben", "x", object.Hash{5}, []string{"host:1", "host:2"}}},
@@ -43,12 +43,12 @@ func FuzzRow(f *testing.F) {
 		if v.readRow(name, comps, row{data}) != nil {
 			return
 		}
-		for _, i := range v.identities {
+		for _, i := range v.Identities() {
 			if CheckIdentity(i.Name) != nil || i.Kind != Client && i.Kind != Server {
 				t.Errorf("an identity is %+v", i)
 			}
 		}
-		for _, g := range v.grants {
+		for _, g := range v.Grants() {
 			if CheckGrant(g) != nil {
 				t.Errorf("a grant is %+v", g)
 			}
@@ -63,7 +63,7 @@ func FuzzRow(f *testing.F) {
 				t.Errorf("a candidate is %+v", c)
 			}
 		}
-		if len(v.identities)+len(v.keys)+len(v.grants)+len(v.settings)+len(v.tokens)+len(v.candidates)+len(v.votes)+len(v.names) != 1 {
+		if v.identities.len()+v.keys.len()+v.grants.len()+len(v.settings)+len(v.tokens)+len(v.candidates)+len(v.votes)+len(v.names) != 1 {
 			t.Errorf("one row is %+v", v)
 		}
 	})

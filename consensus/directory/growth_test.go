@@ -1,16 +1,23 @@
 package directory
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"runtime"
+	"slices"
 	"testing"
 
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/repo/editions"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
 )
 
 // withRows returns a tree with some rows set. A row without fields is deleted.
@@ -43,6 +50,18 @@ func personRows(i int) []sampleRow {
 	}
 }
 
+// contentOf returns what a view holds, regardless of how it was made.
+func contentOf(v View) []any {
+	rows := []any{v.Identities(), v.KeyRecords(), list[*KeyRecord](v.keysByName, ""), v.Grants()}
+	v.people, v.base, v.changed = people{}, object.Hash{}, nil
+	return append(rows, v)
+}
+
+// passes returns which checks allow a block to change d to after.
+func passes(d *Directory, after *View) [3]bool {
+	return [3]bool{Check(Key{}, &d.View, after, 0) == nil, d.CheckEdition(1, after) == nil, d.CheckEdition(editions.Latest, after) == nil}
+}
+
 func TestViewAfterAgreesWithReadView(t *testing.T) {
 	draw := rand.New(rand.NewPCG(random.Seed(t), 0))
 	tree, d, valid := emptyTree(t), &Directory{}, 0
@@ -55,16 +74,21 @@ func TestViewAfterAgreesWithReadView(t *testing.T) {
 			{{table: tableKeys, key: public.key}, {table: tableIdentities, key: identity.key}},
 			{{tableSettings, []any{CallSteps}, map[string]any{fieldValue: 1 + draw.IntN(3)}}},
 			{{table: tableSettings, key: []any{CallSteps}}}, {{"other", []any{"x"}, grant.fields}},
-		}[draw.IntN(13)]
+			{{table: tableIdentities, key: identity.key}}, {public.with(fieldIdentity, "p0")}, {public.with(fieldKept, true)},
+			{public.with(fieldState, "revoked"), identity.with(fieldKey, []byte{})},
+		}[draw.IntN(17)]
 		next := withRows(t, tree, rows...)
 
 		want, wantErr := ReadView(t.Context(), next)
 		got, err := d.ViewAfter(t.Context(), next)
-		if (err == nil) != (wantErr == nil) || !reflect.DeepEqual(got, want) {
+		if (err == nil) != (wantErr == nil) || !reflect.DeepEqual(contentOf(got), contentOf(want)) {
 			t.Fatalf("round %d, %v: got %+v, %v; want %+v, %v", round, rows, got, err, want, wantErr)
 		}
-		if before, _ := ReadView(t.Context(), tree); valid > 0 && !reflect.DeepEqual(d.View, before) {
+		if before, _ := ReadView(t.Context(), tree); valid > 0 && !reflect.DeepEqual(contentOf(d.View), contentOf(before)) {
 			t.Fatalf("round %d: the earlier view has changed", round)
+		}
+		if err == nil && passes(d, &got) != passes(d, &want) {
+			t.Fatalf("round %d, %v: the verdicts are %v, want %v", round, rows, passes(d, &got), passes(d, &want))
 		}
 		if err == nil {
 			tree, d, valid = next, &Directory{View: got}, valid+1
@@ -118,8 +142,86 @@ func TestViewAfterReadsAStateOnce(t *testing.T) {
 		next := withRows(t, tree, personRows(i)...)
 		allocations := testing.AllocsPerRun(3, func() { view, err = d.ViewAfter(t.Context(), next) })
 		must.Do(t, err)
-		if allocations > 1 || len(view.identities) != 2 || view.Identity(fmt.Sprint("p", i)) == nil {
+		if allocations > 1 || view.identities.len() != 2 || view.Identity(fmt.Sprint("p", i)) == nil {
 			t.Errorf("block %d: a further call takes %v allocations, and has %v", i, allocations, view.Identities())
+		}
+	}
+}
+
+// storeChain stores a Directory whose blocks each add a person, and returns the blocks. If absorbed has an
+// entry for a height, that block merges it.
+func storeChain(t *testing.T, objects store.Writer, upstream *Directory, blocks int, absorbed map[int]object.Hash) (ids []object.Hash) {
+	empty, err := state.WriteEmpty(objects)
+	must.Do(t, err)
+	owner, tree := key.FromSeed([key.SeedSize]byte{1}), state.New(objects, empty)
+	h := Genesis(object.Identity{Key: owner.Public(), Name: "ada"}, [NonceSize]byte{}, 1, upstream, Roots{State: empty})
+	for i := range blocks {
+		id := object.Sum(h.Encode())
+		seal := owner.Sign(key.DomainBlock, cmp.Or(h.Lineage, id), id)
+		must.Do(t, objects.PutSealed(object.KindHeader, id, h.Encode(), seal[:]))
+		for _, r := range personRows(i) {
+			parts, data := r.encode(t)
+			k, err := rowkey.Row(r.table, parts...)
+			must.Do(t, err)
+			tree, err = tree.Update(t.Context(), objects, []state.Edit{{Key: k, Value: data}}, 1)
+			must.Do(t, err)
+		}
+		h.Lineage, h.Parent, h.Height, h.State, h.Absorbed = cmp.Or(h.Lineage, id), id, h.Height+1, tree.Root(), absorbed[i+1]
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+func TestWalkDownLoadsTheSameDirectories(t *testing.T) {
+	objects, err := memstore.New().Begin(t.Context())
+	must.Do(t, err)
+	origin := storeChain(t, objects, nil, 4, nil)
+	upstream, err := Load(t.Context(), objects, origin[1])
+	must.Do(t, err)
+	clone := storeChain(t, objects, upstream, 9, map[int]object.Hash{3: origin[2], 6: origin[3]})
+
+	for step := 1; step <= 3; step++ {
+		set := NewSet()
+		for i := len(clone) - 1; i >= 0; i -= step {
+			got, err := set.At(t.Context(), objects, clone[i])
+			must.Do(t, err)
+			want, err := Load(t.Context(), objects, clone[i])
+			must.Do(t, err)
+			if got.Source().ID != want.Source().ID || got.Owner != want.Owner || !reflect.DeepEqual(contentOf(got.View), contentOf(want.View)) {
+				t.Errorf("in steps of %d, block %d is %+v, want %+v", step, i, got, want)
+			}
+		}
+	}
+}
+
+func TestBlockCostsTheSameAmongManyPeople(t *testing.T) {
+	const walked = 20
+	countBytes := func(people int, isDown bool) uint64 {
+		objects, err := memstore.New().Begin(t.Context())
+		must.Do(t, err)
+		ids, set := storeChain(t, objects, nil, people, nil)[people-walked:], NewSet()
+		if isDown {
+			slices.Reverse(ids)
+		}
+		d, err := set.At(t.Context(), objects, ids[0])
+		must.Do(t, err)
+
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for _, id := range ids[1:] {
+			next, err := set.At(t.Context(), objects, id)
+			must.Do(t, err)
+			if !isDown && (Check(Key{}, &d.View, &next.View, 0) != nil || d.CheckEdition(editions.Latest, &next.View) != nil) {
+				t.Fatalf("block %d is refused", next.Height)
+			}
+			d = next
+		}
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	for _, isDown := range []bool{false, true} {
+		if few, many := countBytes(300, isDown), countBytes(3000, isDown); many > 3*few {
+			t.Errorf("walking down is %t: %d blocks take %d bytes among 300 people, and %d among 3000", isDown, walked, few, many)
 		}
 	}
 }

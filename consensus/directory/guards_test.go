@@ -21,7 +21,7 @@ func wantRefusal(t *testing.T, name string, err, sentinel error, words string) {
 
 func TestMayActExplainsEachRefusal(t *testing.T) {
 	d := sampleDirectory()
-	d.identities["gus"].Kind = Server
+	d.Identity("gus").Kind = Server
 	mayAct := func(k byte) error { return d.MayAct(keyOf(k), "somebody", func() uint64 { return 1000 }) }
 	must.Do(t, mayAct(2))
 
@@ -35,7 +35,7 @@ func TestMayActExplainsEachRefusal(t *testing.T) {
 
 func TestSpecsRefusesInvalidChanges(t *testing.T) {
 	d := withOpenAmendment(t)
-	d.identities["hal"].Addresses = []string{"host:1"}
+	d.Identity("hal").Addresses = []string{"host:1"}
 	fresh, addresses := keyOf(50), []string{"host:1"}
 	protect := func(approvals uint64, from ...string) Change {
 		return Change{Protect: &Protection{Branch: "master", ID: object.Hash{1}, Head: object.Hash{2}, Approvals: approvals, From: from}}
@@ -109,7 +109,7 @@ func TestChangesThatTheStateRulesOut(t *testing.T) {
 			"not a candidate"},
 		{"stand without an anchor", noCandidate, Change{Candidate: &Candidate{Name: "hal"}}, ErrBadChange, "needs an anchor"},
 		{
-			"the founder's key before it has a row", func(d *Directory) { delete(d.keys, d.Founder.Key) },
+			"the founder's key before it has a row", func(d *Directory) { d.removeKey(d.Founder.Key) },
 			Change{Add: &Identity{Name: "ivy", Key: keyOf(1)}}, ErrKeyTaken, "it belongs to the owner",
 		},
 	} {
@@ -165,16 +165,16 @@ func TestRowsThatContradictEachOther(t *testing.T) {
 		d.amendmentRows = amendmentRows{proposed: proposed(1), ballots: []Ballot{{"ada", 1, true}}, enacted: map[uint64]uint64{1: 5}}
 		return d
 	}
-	must.Do(t, valid().check(&valid().View))
+	must.Do(t, valid().check())
 
 	for _, c := range []struct {
 		name   string
 		change func(*Directory)
 		words  string
 	}{
-		{"key of a stranger", func(d *Directory) { delete(d.identities, "fay") }, `unknown identity "fay"`},
-		{"key without a row", func(d *Directory) { delete(d.keys, keyOf(6)) }, "not in the table of keys"},
-		{"another's key", func(d *Directory) { d.identities["dan"].Key = keyOf(2) }, "not in the table of keys"},
+		{"key of a stranger", func(d *Directory) { d.removeIdentity("fay") }, `unknown identity "fay"`},
+		{"key without a row", func(d *Directory) { d.removeKey(keyOf(6)) }, "not in the table of keys"},
+		{"another's key", func(d *Directory) { d.Identity("dan").Key = keyOf(2) }, "not in the table of keys"},
 		{"too many seats", func(d *Directory) { d.settings[SettingSeats] = maxSeats + 1 }, "129 seats, but the limit is 128"},
 		{"amendments without a network", func(d *Directory) { clear(d.settings) }, "amendments, but no network"},
 		{"ballot of a client", func(d *Directory) { d.amendmentRows.ballots[0].Name = "ben" }, "ben may not vote"},
@@ -184,7 +184,7 @@ func TestRowsThatContradictEachOther(t *testing.T) {
 	} {
 		d := valid()
 		c.change(d)
-		if err := d.check(&d.View); err == nil || !strings.Contains(err.Error(), c.words) {
+		if err := d.check(); err == nil || !strings.Contains(err.Error(), c.words) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.words)
 		}
 	}

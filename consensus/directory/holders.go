@@ -10,7 +10,7 @@ const HolderPrefix = "run-by."
 // itself.
 func (v *View) Holders(name string) []string {
 	holders := []string{name}
-	if i := v.identities[name]; i != nil {
+	if i := v.Identity(name); i != nil {
 		for _, role := range i.Roles {
 			if holder, ok := strings.CutPrefix(role, HolderPrefix); ok {
 				holders = append(holders, holder)

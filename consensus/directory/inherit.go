@@ -19,10 +19,10 @@ type Inheritance struct {
 }
 
 func (a *specBuilder) inherit(in Inheritance) ([]table.Spec, error) {
-	if a.Upstream == nil || a.Upstream.identities[in.Name] == nil {
+	if a.Upstream == nil || a.Upstream.Identity(in.Name) == nil {
 		return nil, fmt.Errorf("%q: %w", in.Name, ErrUnknown)
 	}
-	who := *a.Upstream.identities[in.Name]
+	who := *a.Upstream.Identity(in.Name)
 	if who.Key == a.Founder.Key {
 		who.Since, who.Until = 0, 0
 	}
@@ -51,7 +51,7 @@ func (d *Directory) Succession(delegates, gone []string, settings Network, editi
 	for _, who := range d.Identities() {
 		changes = append(changes, Change{Inherit: &Inheritance{who.Name, slices.Contains(gone, who.Name)}})
 	}
-	for _, g := range d.grants {
+	for _, g := range d.Grants() {
 		changes = append(changes, Change{Grant: &g})
 	}
 	if old := d.Owner.Name; old != delegates[0] && !slices.Contains(gone, old) {

@@ -2,7 +2,6 @@ package directory
 
 import (
 	"fmt"
-	"strings"
 
 	"aergo/consensus"
 	"aergo/internal/hint"
@@ -55,7 +54,7 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 		return fmt.Errorf("changing the network's settings: %w", ErrEdition)
 	case c.Found != nil && c.Found.Engine != DPoS && !c.Found.fitsEdition1():
 		return fmt.Errorf("engine %s: %w", c.Found.EngineName(), ErrEdition)
-	case c.Rotate != nil && d.identities[c.Rotate.Name] != nil && d.keyOf(c.Rotate.Name) == Key{}:
+	case c.Rotate != nil && d.Identity(c.Rotate.Name) != nil && d.keyOf(c.Rotate.Name) == Key{}:
 		return hint.With(fmt.Errorf("identity %s: %w: its key is revoked; add it again with a new key", c.Rotate.Name, ErrBadChange),
 			"run aergo directory add NAME --key KEY")
 	}
@@ -70,12 +69,12 @@ func (d *Directory) mayAdd(name string, k Key) error {
 		return hint.With(fmt.Errorf("identity %s: %w: %s", name, ErrNameTaken, fmt.Sprintf(format, args...)), advice)
 	}
 
-	switch known := d.identities[name]; {
+	switch known := d.Identity(name); {
 	case known != nil && known.Key != Key{}:
 		return nil // the identity keeps its key, or Specs refuses the change
 	case known != nil && len(d.Keys(name)) > 0:
 		return taken(rotate, "it stays reserved for the person whose key was revoked, along with everything it owns in contracts")
-	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && k != d.Founder.Key:
+	case name == d.Founder.Name && d.record(d.Founder.Key) == nil && k != d.Founder.Key:
 		return taken("choose another name for this key: aergo directory add NAME --key KEY", "it belongs to the owner")
 	case name == d.Founder.Name:
 		return nil
@@ -101,9 +100,9 @@ func (d *Directory) nameConflict(v *View, name string, k Key) string {
 	if name != d.Founder.Name && foldCase(name) == foldCase(d.Founder.Name) {
 		similar = d.Founder.Name
 	}
-	for other := range v.identities {
-		if other != name && len(other) == len(name) && strings.EqualFold(other, name) && foldCase(other) == foldCase(name) {
-			similar = max(similar, other)
+	for _, other := range list[*Identity](v.identities, foldCase(name)+separator) {
+		if other.Name != name && len(other.Name) == len(name) {
+			similar = max(similar, other.Name)
 		}
 	}
 	if similar != "" {
@@ -128,13 +127,20 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 		return fmt.Errorf("%w: edition %d does not support volumes and founding files", ErrInvalid, edition)
 	}
 
-	for k, r := range after.keys {
+	keys := after.changedSince(&d.View)
+	if !editions.Of(edition).PermanentNames || !editions.Of(edition).AdditionalKeys { // these also refuse unchanged rows
+		keys = keysOf(&View{}, after)
+	}
+	for _, k := range keys {
+		r := after.record(k)
 		switch {
+		case r == nil:
+			continue
 		case !editions.Of(edition).PermanentNames && r.Replaces != Key{}:
 			return fmt.Errorf("%w: key %x replaces another key, which edition %d does not support", ErrInvalid, k[:4], edition)
 		case !editions.Of(edition).AdditionalKeys && (r.Kept || after.isAdditionalKey(r)):
 			return fmt.Errorf("%w: key %x is an additional or host-stored key, which edition %d does not support", ErrInvalid, k[:4], edition)
-		case !editions.Of(edition).PermanentNames, d.keys[k] != nil:
+		case !editions.Of(edition).PermanentNames, d.record(k) != nil:
 			continue
 		}
 		if why := d.nameViolation(after, r); why != "" {
@@ -153,19 +159,19 @@ func (d *Directory) nameViolation(after *View, r *KeyRecord) string {
 		return "it belongs to the founder, who has another key"
 	case r.Key == d.Founder.Key && !held:
 		return ""
-	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && !held:
+	case name == d.Founder.Name && d.record(d.Founder.Key) == nil && !held:
 		current = d.Founder.Key
 	case !held:
 		return d.nameConflict(after, name, r.Key)
 	}
 
-	if old := after.keys[current]; old != nil && old.State == Rotated {
+	if old := after.record(current); old != nil && old.State == Rotated {
 		return ""
 	}
-	if old := after.keys[current]; old != nil && old.State == Current && r.State == Current {
+	if old := after.record(current); old != nil && old.State == Current && r.State == Current {
 		return ""
 	}
-	if old := d.keys[r.Replaces]; old != nil && old.Identity == name && current == (Key{}) {
+	if old := d.record(r.Replaces); old != nil && old.Identity == name && current == (Key{}) {
 		return ""
 	}
 	return "the name is already taken, and the key is not its rotated successor"

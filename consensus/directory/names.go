@@ -84,7 +84,7 @@ func (n *Name) brokenRule() string {
 func (v *View) checkNames() error {
 	count := map[string]int{}
 	for _, n := range v.names {
-		if v.identities[n.Identity] == nil {
+		if v.Identity(n.Identity) == nil {
 			return fmt.Errorf("name %s/%s belongs to an unknown identity", n.Identity, n.Name)
 		}
 		count[n.Identity]++

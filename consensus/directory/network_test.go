@@ -16,10 +16,10 @@ import (
 // resigned, and ben votes for hal.
 func networkDirectory() *Directory {
 	d := sampleDirectory()
-	d.identities["ada"], d.keys[keyOf(1)] = &Identity{Name: "ada", Kind: Server, Key: keyOf(1)},
-		&KeyRecord{Key: keyOf(1), Identity: "ada", State: Current, Changed: 3}
-	d.identities["hal"], d.keys[keyOf(8)] = &Identity{Name: "hal", Kind: Server, Key: keyOf(8), Until: 5000},
-		&KeyRecord{Key: keyOf(8), Identity: "hal", State: Current, Changed: 3}
+	d.addIdentity(&Identity{Name: "ada", Kind: Server, Key: keyOf(1)})
+	d.addKey(&KeyRecord{Key: keyOf(1), Identity: "ada", State: Current, Changed: 3})
+	d.addIdentity(&Identity{Name: "hal", Kind: Server, Key: keyOf(8), Until: 5000})
+	d.addKey(&KeyRecord{Key: keyOf(8), Identity: "hal", State: Current, Changed: 3})
 	n := Network{SlotMillis: 1000, ToleranceMillis: 0, Seats: 3, TermRounds: 1, WindowRounds: 2, CertifyEvery: 4, Founded: 3}
 	for _, s := range n.numericSettings() {
 		d.settings[s.name] = s.value
@@ -36,7 +36,7 @@ func networkDirectory() *Directory {
 
 func TestNetworkIsRead(t *testing.T) {
 	d := networkDirectory()
-	must.Do(t, d.check(&d.View))
+	must.Do(t, d.check())
 	if n := d.Network(); n == nil || n.Seats != 3 || n.Founded != 3 || n.ToleranceMillis != 0 {
 		t.Errorf("the network is %+v", n)
 	}
@@ -85,7 +85,7 @@ func TestCheckRejectsInvalidNetworks(t *testing.T) {
 	} {
 		d := networkDirectory()
 		test.change(d)
-		if err := d.check(&d.View); err == nil || !strings.Contains(err.Error(), test.says) {
+		if err := d.check(); err == nil || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: error is %v, want one that says %q", test.name, err, test.says)
 		}
 	}
@@ -127,7 +127,7 @@ func TestCheckEnforcesFoundingSettingAndCandidateRules(t *testing.T) {
 			if change != nil {
 				change(d)
 			}
-			if err := d.check(&d.View); err != nil {
+			if err := d.check(); err != nil {
 				t.Fatal(test.name, err)
 			}
 		}
@@ -152,7 +152,7 @@ func removeNetwork(d *Directory) {
 
 func TestOnlyOwnerAndCandidatesProduce(t *testing.T) {
 	d := networkDirectory()
-	must.Do(t, d.check(&d.View))
+	must.Do(t, d.check())
 	single := sampleDirectory()
 	for n, want := range map[byte]struct{ alone, network, late bool }{1: {true, true, true}, 2: {}, 8: {false, true, false}, 4: {}, 99: {}} {
 		if single.Produces(keyOf(n), 1000) != want.alone || d.Produces(keyOf(n), 1000) != want.network ||
@@ -187,7 +187,7 @@ func TestOnlyOwnerAndCandidatesProduce(t *testing.T) {
 
 func TestSpecsRejectsInvalidNetworkChanges(t *testing.T) {
 	d := networkDirectory()
-	must.Do(t, d.check(&d.View))
+	must.Do(t, d.check())
 	d.names[0].Lineage = object.Hash{5}
 	sound := NetworkSpec{Network: *d.network, Anchor: object.Hash{1}, Tokens: 5}
 	bad := sound

@@ -2,9 +2,10 @@ package directory
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
+
+	"aergo/internal/lists"
 )
 
 // Power is one effect of a change that an administrator may not have alone in a network with the setting
@@ -41,9 +42,9 @@ func (v *View) isAdministrator(name, owner string) bool {
 
 // grantedTo returns an identity's highest permission on all branches or, unless onAll is set, on any.
 func (v *View) grantedTo(name string, onAll bool) (may Permission) {
-	who := v.identities[name]
-	for _, g := range v.grants {
-		if who != nil && (!onAll || g.Pattern == everyBranch) && (g.Subject == Anyone || who.matchesSubject(g.Subject)) {
+	who := v.Identity(name)
+	for _, g := range v.GrantsTo(who) {
+		if who != nil && (!onAll || g.Pattern == everyBranch) {
 			may = max(may, g.May)
 		}
 	}
@@ -54,8 +55,9 @@ func (v *View) grantedTo(name string, onAll bool) (may Permission) {
 // and beyond the author's own entries. The result depends on no height, so signing the change again leads to
 // the same.
 func (d *Directory) Powers(author Key, after *View) (all []Power) {
-	self, keysBefore, keysAfter := d.PersonOf(author), d.currentKeysByName(), after.currentKeysByName()
-	for _, name := range slices.Sorted(maps.Keys(after.identities)) {
+	self := d.PersonOf(author)
+	for _, who := range after.Identities() {
+		name, keysBefore, keysAfter := who.Name, d.formatKeys(who.Name), after.formatKeys(who.Name)
 		add := func(verb string, isUsed bool, details string) {
 			if isUsed {
 				all = append(all, Power{verb, name, details})
@@ -69,24 +71,24 @@ func (d *Directory) Powers(author Key, after *View) (all []Power) {
 		wasAdmin, isAdmin := d.isAdministrator(name, d.Owner.Name), after.isAdministrator(name, d.Owner.Name)
 		isGuarded := wasAdmin || isAdmin || d.isStanding(name)
 		isRevoked := d.keyOf(name) != Key{} && after.keyOf(name) == Key{}
-		wasKeys, keys := strings.Join(keysBefore[name], " "), strings.Join(keysAfter[name], " ")
-		hasNewKey := slices.ContainsFunc(keysAfter[name], func(k string) bool { return !slices.Contains(keysBefore[name], k) })
+		wasKeys, keys := strings.Join(keysBefore, " "), strings.Join(keysAfter, " ")
+		hasNewKey := slices.ContainsFunc(keysAfter, func(k string) bool { return !slices.Contains(keysBefore, k) })
 
 		add("revoke", isGuarded && isRevoked, wasKeys)
-		add("key", d.identities[name] != nil && hasNewKey || isGuarded && !isRevoked && wasKeys != keys && wasKeys != "", keys)
+		add("key", d.Identity(name) != nil && hasNewKey || isGuarded && !isRevoked && wasKeys != keys && wasKeys != "", keys)
 		add("admin", isAdmin && !wasAdmin, keys)
 		add("demote", isGuarded && !isRevoked && (after.grantedTo(name, true) < d.grantedTo(name, true) ||
 			after.grantedTo(name, false) < d.grantedTo(name, false)), after.grantedTo(name, true).String())
 		entry := after.describeEntry(name)
-		add("entry", isGuarded && d.identities[name] != nil && entry != d.describeEntry(name), entry)
+		add("entry", isGuarded && d.Identity(name) != nil && entry != d.describeEntry(name), entry)
 		votes := after.describeVotes(name)
 		add("vote", votes != d.describeVotes(name), votes)
 		ballots := after.describeBallots(name)
 		add("ballot", ballots != d.describeBallots(name), ballots)
 	}
-	for _, name := range slices.Sorted(maps.Keys(d.identities)) {
-		if after.identities[name] == nil {
-			all = append(all, Power{Verb: "remove", Subject: name})
+	for _, who := range d.Identities() {
+		if after.Identity(who.Name) == nil {
+			all = append(all, Power{Verb: "remove", Subject: who.Name})
 		}
 	}
 	if d.limits != after.limits { // a low limit would silence the governor
@@ -95,22 +97,15 @@ func (d *Directory) Powers(author Key, after *View) (all []Power) {
 	return all
 }
 
-// currentKeysByName returns the current keys of each identity, in hexadecimal and sorted.
-func (v *View) currentKeysByName() map[string][]string {
-	all := map[string][]string{}
-	for _, r := range v.keys {
-		if r.State == Current {
-			all[r.Identity] = append(all[r.Identity], fmt.Sprintf("%x", r.Key))
-		}
-	}
-	for _, keys := range all {
-		slices.Sort(keys)
-	}
+// formatKeys returns the current keys of an identity, in hexadecimal and sorted.
+func (v *View) formatKeys(name string) []string {
+	all := lists.Map(v.currentKeys(name), func(r KeyRecord) string { return fmt.Sprintf("%x", r.Key) })
+	slices.Sort(all)
 	return all
 }
 
 func (v *View) describeEntry(name string) string {
-	i := v.identities[name]
+	i := v.Identity(name)
 	return fmt.Sprintf("%s %q %d %d", i.Kind, i.Addresses, i.Since, i.Until)
 }
 

@@ -143,7 +143,7 @@ func (a *specBuilder) protect(p Protection) ([]table.Spec, error) {
 // PersonOf returns the name of the present or former holder of a key in this Directory, or "" if the key is
 // unknown. It does not search upstream.
 func (d *Directory) PersonOf(k Key) string {
-	if r := d.keys[k]; r != nil {
+	if r := d.record(k); r != nil {
 		return r.Identity
 	}
 	if k == d.Founder.Key {

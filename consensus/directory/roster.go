@@ -76,11 +76,10 @@ func (d *Directory) Person(name string) (Person, bool) {
 // IsSameToContracts reports whether two blocks of one Directory give contracts the same information.
 func (d *Directory) IsSameToContracts(other *Directory) bool {
 	sameRoles := func(a, b *Identity) bool {
-		return a.Since == b.Since && a.Until == b.Until && slices.Equal(a.Roles, b.Roles)
+		return a.Name == b.Name && a.Since == b.Since && a.Until == b.Until && slices.Equal(a.Roles, b.Roles)
 	}
-	return maps.EqualFunc(d.keys, other.keys, func(a, b *KeyRecord) bool { return *a == *b }) &&
-		maps.EqualFunc(d.identities, other.identities, sameRoles) &&
-		slices.Equal(d.grants, other.grants) && d.limits == other.limits &&
+	return slices.Equal(d.KeyRecords(), other.KeyRecords()) && slices.EqualFunc(d.Identities(), other.Identities(), sameRoles) &&
+		slices.Equal(d.Grants(), other.Grants()) && d.limits == other.limits &&
 		slices.EqualFunc(d.protections, other.protections, (*Protection).Equal) && // needed by reviewers in a clone
 		d.Governor() == other.Governor() && slices.Equal(d.volumes, other.volumes) && // needed by readers of files
 		(d.Upstream == nil || d.Source().ID == other.Source().ID)
@@ -106,13 +105,8 @@ type member struct {
 
 // members returns the founder and the identities, in a deterministic order.
 func (d *Directory) members() []member {
-	keys := map[string][]KeyRecord{}
-	for _, r := range d.keys {
-		keys[r.Identity] = append(keys[r.Identity], *r)
-	}
-
 	var all []member
-	first := d.keys[d.Founder.Key]
+	first := d.record(d.Founder.Key)
 	if first == nil {
 		all = append(all, member{
 			Identity: &Identity{Name: d.Founder.Name, Kind: Client, Key: d.Founder.Key},
@@ -121,8 +115,7 @@ func (d *Directory) members() []member {
 		})
 	}
 	for _, i := range d.Identities() {
-		slices.SortFunc(keys[i.Name], compareKeyAge)
-		all = append(all, member{Identity: i, keys: keys[i.Name], founder: first != nil && first.Identity == i.Name, listed: true})
+		all = append(all, member{Identity: i, keys: d.Keys(i.Name), founder: first != nil && first.Identity == i.Name, listed: true})
 	}
 	return all
 }

@@ -146,7 +146,7 @@ func TestBearerResolvesNamesAcrossClones(t *testing.T) {
 
 func TestCloneOwnerKeepsUpstreamPermission(t *testing.T) {
 	origin := foundedBy(1, "ada", nil, keyRecord(2, "ben", Current), keyRecord(4, "gone", Revoked))
-	origin.grants = []Grant{{Subject: "ben", Pattern: everyBranch, May: Write}}
+	origin.setGrants([]Grant{{Subject: "ben", Pattern: everyBranch, May: Write}})
 	clone := foundedBy(2, "ben", origin, keyRecord(2, "ben", Current))
 
 	for name, want := range map[string]Permission{"ada": Admin, "ben": Write, "gone": None} {
@@ -181,7 +181,7 @@ func TestCloneCountsLaterAdministrators(t *testing.T) {
 	const founder, later, writer = 7, 8, 9
 	origin := foundedBy(founder, "olga", nil)
 	newer := foundedBy(founder, "olga", nil, keyRecord(later, "pia", Current), keyRecord(writer, "quin", Current))
-	newer.grants = []Grant{{Subject: "pia", Pattern: everyBranch, May: Admin}, {Subject: "quin", Pattern: everyBranch, May: Write}}
+	newer.setGrants([]Grant{{Subject: "pia", Pattern: everyBranch, May: Admin}, {Subject: "quin", Pattern: everyBranch, May: Write}})
 
 	for _, test := range []struct {
 		name    string

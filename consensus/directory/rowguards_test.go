@@ -146,14 +146,10 @@ func TestViewRefusesMalformedRows(t *testing.T) {
 // be refused.
 func TestTablesAreBounded(t *testing.T) {
 	v := newView()
-	v.grants = make([]Grant, MaxGrants-1)
-	v.identities = make(map[string]*Identity, MaxIdentities)
-	for i := range MaxIdentities - 1 {
-		v.identities[strconv.Itoa(i)] = nil
-	}
-	v.keys = make(map[Key]*KeyRecord, maxKeys)
-	for i := range maxKeys - 1 {
-		v.keys[Key{byte(i), byte(i >> 8), byte(i >> 16)}] = nil
+	for x, limit := range map[*index]int{&v.grants: MaxGrants, &v.identities: MaxIdentities, &v.keys: maxKeys} {
+		for i := range limit - 1 {
+			x.set(strconv.Itoa(i), nil)
+		}
 	}
 
 	for i, name := range []string{"ben", "cleo"} {

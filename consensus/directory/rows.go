@@ -1,10 +1,8 @@
 package directory
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -12,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -65,19 +64,17 @@ const (
 // newView returns an empty view to which rows can be added.
 func newView() View {
 	return View{
-		identities: map[string]*Identity{}, keys: map[Key]*KeyRecord{}, settings: map[string]uint64{},
-		tokens: map[string]uint64{}, candidates: map[string]*Candidate{}, votes: map[string]*Vote{},
+		settings: map[string]uint64{}, tokens: map[string]uint64{}, candidates: map[string]*Candidate{}, votes: map[string]*Vote{},
 	}
 }
 
 // ReadView reads the rows of a state. The error wraps ErrInvalid if they do not form a valid Directory.
 func ReadView(ctx context.Context, tree state.Tree) (View, error) {
-	return readView(ctx, tree, newView(), nil)
+	return readView(ctx, tree, newView())
 }
 
-// ViewAfter is like ReadView for a later state of d, but decodes only the people who differ. Each person adds
-// blocks, so a clone that read all people at each block would cost the square of their number. It keeps its
-// last result, since a block is validated and then loaded.
+// ViewAfter is like ReadView for another state of d's chain, but decodes only the people who differ. It keeps
+// its last result, since a block is validated and then loaded.
 func (d *Directory) ViewAfter(ctx context.Context, tree state.Tree) (View, error) {
 	if d.root.IsZero() {
 		return ReadView(ctx, tree)
@@ -85,38 +82,20 @@ func (d *Directory) ViewAfter(ctx context.Context, tree state.Tree) (View, error
 	if next := d.next.Load(); next != nil && next.root == tree.Root() {
 		return *next, nil
 	}
-	v, fresh, isOnlyAdded := newView(), newView(), true
-	v.identities, v.keys, v.grants = maps.Clone(d.identities), maps.Clone(d.keys), slices.Clone(d.grants)
-	err := state.Diff(ctx, state.New(tree.Reader(), d.root), tree, func(k, old, new []byte) error {
-		_, name, _, err := rowkey.Split(k)
-		switch {
-		case !isOfPeople(name): // a malformed key has no name
-			return err
-		case name == tableGrants && old != nil:
-			var was View
-			if err := was.readEntry(k, old); err != nil {
-				return err
-			}
-			at, _ := slices.BinarySearchFunc(d.grants, was.grants[0], compareGrants)
-			v.grants[at].May = None
-		case new == nil:
-			return ErrInvalid // no key or identity is ever removed
-		}
-		if new == nil {
-			return nil
-		}
-		isOnlyAdded = isOnlyAdded && (old == nil || name == tableGrants)
-		return cmp.Or(v.readEntry(k, new), fresh.readEntry(k, new))
-	})
-	if err != nil { // the nodes of d may be missing, and only a full read can judge the state
-		return ReadView(ctx, tree)
+	old, new, err := ReadDifference(ctx, state.New(tree.Reader(), d.root), tree)
+	v := newView()
+	v.people = d.replace(&old.people, &new.people)
+	if err != nil || v.identities.len() > MaxIdentities || v.keys.len() > maxKeys || v.grants.len() > MaxGrants {
+		return ReadView(ctx, tree) // the nodes of d may be missing, and only a full read can judge the state
 	}
-	v.grants = slices.DeleteFunc(v.grants, func(g Grant) bool { return g.May == None })
-	slices.SortFunc(v.grants, compareGrants)
-	if !isOnlyAdded { // a changed row may contradict one that has not changed
-		fresh = v
+
+	v.base, v.changed = d.root, keysOf(&old, &new)
+	for _, name := range slices.Concat(old.listNames(), new.listNames()) {
+		if v.checkPerson(name) != nil {
+			return ReadView(ctx, tree)
+		}
 	}
-	if v, err = readView(ctx, tree, v, &fresh); err == nil {
+	if v, err = readView(ctx, tree, v); err == nil {
 		d.next.Store(&v)
 	}
 	return v, err
@@ -127,18 +106,13 @@ func isOfPeople(name string) bool {
 	return name == tableIdentities || name == tableKeys || name == tableGrants
 }
 
-// compareGrants orders grants like the keys of their rows.
-func compareGrants(a, b Grant) int {
-	return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Pattern, b.Pattern))
-}
-
-// readView adds the rows of a state to v, and checks the result. If unchecked is not nil, v has the rows
-// of all people, and only those in unchecked can contradict others.
-func readView(ctx context.Context, tree state.Tree, v View, unchecked *View) (View, error) {
+// readView adds the rows of a state to v, and checks the result. If v has a base, its people are complete
+// and checked.
+func readView(ctx context.Context, tree state.Tree, v View) (View, error) {
 	v.root = tree.Root()
 	c := tree.Cursor(ctx)
 	for ok := c.Seek(nil); ok; {
-		if _, name, _, err := rowkey.Split(c.Key()); err == nil && unchecked != nil && isOfPeople(name) {
+		if _, name, _, err := rowkey.Split(c.Key()); err == nil && !v.base.IsZero() && isOfPeople(name) {
 			ok = c.Seek(rowkey.PrefixEnd(rowkey.TablePrefix(name)))
 			continue
 		}
@@ -150,7 +124,7 @@ func readView(ctx context.Context, tree state.Tree, v View, unchecked *View) (Vi
 	if err := c.Err(); err != nil {
 		return View{}, err
 	}
-	if err := v.check(cmp.Or(unchecked, &v)); err != nil {
+	if err := v.check(); err != nil {
 		return View{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	return v, nil
@@ -227,7 +201,7 @@ func (v *View) readIdentityRow(comps []rowkey.Component, r row) error {
 		return fmt.Errorf("identity %s: unknown kind %q", i.Name, i.Kind)
 	case len(i.Roles) > maxRoles || len(i.Addresses) > maxAddresses:
 		return fmt.Errorf("identity %s: too many roles or addresses", i.Name)
-	case len(v.identities) >= MaxIdentities:
+	case v.identities.len() >= MaxIdentities:
 		return fmt.Errorf("more than %d identities", MaxIdentities)
 	}
 	for _, role := range i.Roles {
@@ -240,7 +214,7 @@ func (v *View) readIdentityRow(comps []rowkey.Component, r row) error {
 			return fmt.Errorf("identity %s: %q is not a valid address", i.Name, a)
 		}
 	}
-	v.identities[i.Name] = i
+	v.addIdentity(i)
 	return nil
 }
 
@@ -268,10 +242,10 @@ func (v *View) readKeyRow(comps []rowkey.Component, r row) error {
 	if k.State != Current && k.State != Rotated && k.State != Revoked {
 		return fmt.Errorf("key %x: unknown state %q", b[:4], k.State)
 	}
-	if len(v.keys) >= maxKeys {
+	if v.keys.len() >= maxKeys {
 		return fmt.Errorf("more than %d keys", maxKeys)
 	}
-	v.keys[k.Key] = k
+	v.addKey(k)
 	return nil
 }
 
@@ -293,10 +267,10 @@ func (v *View) readGrantRow(comps []rowkey.Component, r row) error {
 	if rule := g.brokenRule(); rule != "" {
 		return fmt.Errorf("grant to %s: %s", g.Subject, rule)
 	}
-	if len(v.grants) >= MaxGrants {
+	if v.grants.len() >= MaxGrants {
 		return fmt.Errorf("more than %d grants", MaxGrants)
 	}
-	v.grants = append(v.grants, g) // rows are read in the order of their keys
+	v.addGrant(g)
 	return nil
 }
 
@@ -352,12 +326,34 @@ func (g *Grant) brokenRule() string {
 	return ""
 }
 
-// check returns an error if rows contradict each other. Each key must belong to an identity, and an
-// identity's primary key must be one of its current keys. Only a client may have additional keys. Of the
-// people, it checks those in some.
-func (v *View) check(some *View) error {
-	for _, k := range some.keys {
-		i := v.identities[k.Identity]
+// check returns an error if rows contradict each other.
+func (v *View) check() error {
+	if !v.base.IsZero() {
+		return v.checkNetwork()
+	}
+	for _, name := range v.listNames() {
+		if err := v.checkPerson(name); err != nil {
+			return err
+		}
+	}
+	return v.checkNetwork()
+}
+
+// listNames returns the sorted names that the identities and keys have.
+func (v *View) listNames() []string {
+	names := lists.Map(list[*Identity](v.identities, ""), func(i *Identity) string { return i.Name })
+	for _, k := range list[*KeyRecord](v.keys, "") {
+		names = append(names, k.Identity)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// checkPerson is check for the rows with one name. Each key must belong to an identity, and an identity's
+// primary key must be one of its current keys. Only a client may have additional keys.
+func (v *View) checkPerson(name string) error {
+	i := v.Identity(name)
+	for _, k := range v.Keys(name) {
 		if i == nil {
 			return fmt.Errorf("key %x belongs to the unknown identity %q", k.Key[:4], k.Identity)
 		}
@@ -366,12 +362,13 @@ func (v *View) check(some *View) error {
 			return fmt.Errorf("key %x of %s is %s, which contradicts the identity's row", k.Key[:4], k.Identity, k.State)
 		}
 	}
-	for _, i := range some.identities {
-		if r := v.keys[i.Key]; i.Key != (Key{}) && (r == nil || r.Identity != i.Name) {
-			return fmt.Errorf("identity %s: its key is not in the table of keys", i.Name)
-		}
+	if i == nil || i.Key == (Key{}) {
+		return nil
 	}
-	return v.checkNetwork()
+	if r := v.record(i.Key); r == nil || r.Identity != name {
+		return fmt.Errorf("identity %s: its key is not in the table of keys", name)
+	}
+	return nil
 }
 
 // textKey returns the components of a row's key, which must be n texts.

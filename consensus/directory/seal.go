@@ -2,6 +2,7 @@ package directory
 
 import (
 	"context"
+	"slices"
 
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -100,12 +101,9 @@ func (d *Directory) Outlived(cited *Directory, h *object.Header, now func() uint
 // Unseats reports whether some key has lost the right to sign blocks as a writer: it has that right at the
 // given time according to the Directory earlier, but not according to d.
 func (d *Directory) Unseats(earlier *Directory, atMillis uint64) bool {
-	for k := range earlier.keys {
-		if earlier.isWriter(k, atMillis) && !d.isWriter(k, atMillis) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(earlier.KeyRecords(), func(r KeyRecord) bool {
+		return earlier.isWriter(r.Key, atMillis) && !d.isWriter(r.Key, atMillis)
+	})
 }
 
 // LastCited walks back along a branch from the header h, and looks at the Directory that each header names.

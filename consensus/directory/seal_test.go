@@ -18,14 +18,15 @@ func sealedBy(n byte, edition, atMillis uint64) *object.Header {
 
 func directoryWithGrants(grants ...Grant) *Directory {
 	d := sampleDirectory()
-	d.Genesis, d.Height, d.grants = object.Hash{1}, 5, grants
+	d.Genesis, d.Height = object.Hash{1}, 5
+	d.setGrants(grants)
 	return d
 }
 
 func TestRightToSealFollowsGrantsAndEdition(t *testing.T) {
 	all := Grant{Anyone, "*", Write}
 	server, network := directoryWithGrants(all), directoryWithGrants(all)
-	server.identities["ben"].Kind, network.network = Server, &Network{}
+	server.Identity("ben").Kind, network.network = Server, &Network{}
 
 	for _, test := range []struct {
 		name    string
@@ -81,7 +82,7 @@ func TestBlocksOfFormerWritersAreOutlived(t *testing.T) {
 	later.Height, earlier.Height = 6, 4
 	fork, wary := directoryWithGrants(), directoryWithGrants()
 	fork.Genesis, wary.Genesis = object.Hash{2}, object.Hash{2}
-	wary.keys[keyOf(2)].State = Revoked
+	wary.record(keyOf(2)).State = Revoked
 
 	for _, test := range []struct {
 		name string

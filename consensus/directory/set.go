@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	"aergo/internal/cache"
 	"aergo/internal/problem"
@@ -28,6 +29,7 @@ const maxCachedDirectories = 256
 // (branch.Ledger.Validate).
 type Set struct {
 	cache cache.LRU[object.Hash, *Directory]
+	last  atomic.Pointer[Directory] // the one that was loaded last
 }
 
 // NewSet returns an empty Set.
@@ -54,6 +56,7 @@ func (s *Set) at(ctx context.Context, objects store.Reader, id object.Hash, fork
 		return nil, fmt.Errorf("directory %s: %w", id.Short(), err)
 	}
 	s.cache.Add(d.ID, d)
+	s.last.Store(d)
 	return d, nil
 }
 
@@ -79,8 +82,10 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 		return nil, err
 	}
 	d.Owner = d.View.Owner(d.Founder)
-	if d.network != nil {
-		d.Founding, err = s.findFounding(ctx, objects, id, h, d.network.Founded)
+	if d.network != nil && base.network != nil {
+		d.Founding = base.Founding
+	} else if d.network != nil {
+		d.Founding, err = findFounding(ctx, objects, id, h, d.network.Founded)
 	}
 	return d, err
 }
@@ -105,13 +110,9 @@ func (d *Directory) MayFollow(other *Directory) bool {
 	return d.Upstream != nil && d.Upstream.Genesis == other.Genesis
 }
 
-// findFounding returns the block that founded a network. It walks back from h to the given height, or to a
-// cached Directory.
-func (s *Set) findFounding(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, height uint64) (Block, error) {
+// findFounding returns the block that founded a network. It walks back from h to the given height.
+func findFounding(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, height uint64) (Block, error) {
 	for h.Height > height {
-		if d, ok := s.cache.Get(h.Parent); ok && d.network != nil {
-			return d.Founding, nil
-		}
 		parent, err := loadHeader(ctx, objects, h.Parent)
 		if err != nil {
 			return Block{}, err
@@ -124,20 +125,26 @@ func (s *Set) findFounding(ctx context.Context, objects store.Reader, id object.
 // Owner returns the repository's owner, given the identity that founded the repository. If the owner's key
 // has been rotated since, the result has the current key.
 func (v *View) Owner(founder object.Identity) object.Identity {
-	first := v.keys[founder.Key]
+	first := v.record(founder.Key)
 	if first == nil {
 		return founder
 	}
-	i := v.identities[first.Identity]
+	i := v.Identity(first.Identity)
 	return object.Identity{Key: i.Key, Name: i.Name}
 }
 
 // findBase follows the parents of a Directory block until it reaches a block whose Directory is cached, or
 // the genesis, and returns the Directory at that block. absorbed is the newest block of the upstream
 // repository's Directory that any block on this path has merged, or zero.
+//
+// It prefers a close descendant, since a walk down a branch asks for ever older blocks, and each would
+// otherwise lead back to the genesis.
 func (s *Set) findBase(
 	ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int,
 ) (d *Directory, absorbed object.Hash, err error) {
+	if last := s.last.Load(); last != nil && last.followsClosely(ctx, objects, id, h.Height) {
+		return last, absorbed, nil
+	}
 	for !h.Parent.IsZero() {
 		absorbed = cmp.Or(absorbed, h.Absorbed)
 		if d, ok := s.cache.Get(h.Parent); ok {
@@ -154,6 +161,23 @@ func (s *Set) findBase(
 	}
 	d, err = s.loadGenesis(ctx, objects, id, h, forks)
 	return d, absorbed, err
+}
+
+// followsClosely reports whether d is a few blocks after the block id, and none of them has merged anything.
+func (d *Directory) followsClosely(ctx context.Context, objects store.Reader, id object.Hash, height uint64) bool {
+	const maxBlocks = 64
+	if d.Height <= height || d.Height > height+maxBlocks {
+		return false
+	}
+	at := d.ID
+	for range d.Height - height {
+		h, err := loadHeader(ctx, objects, at)
+		if err != nil || !h.Absorbed.IsZero() { // d may come from another store
+			return false
+		}
+		at = h.Parent
+	}
+	return at == id
 }
 
 // loadGenesis loads a genesis block and verifies its producer's signature, which also covers the lineage: the

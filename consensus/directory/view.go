@@ -2,12 +2,10 @@ package directory
 
 import (
 	"cmp"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
-	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -112,10 +110,13 @@ type Grant struct {
 // View holds the decoded rows of a Directory. The zero View describes a Directory at its first block, the
 // genesis.
 type View struct {
-	root       object.Hash // of the state that was read
-	identities map[string]*Identity
-	keys       map[Key]*KeyRecord
-	grants     []Grant
+	root object.Hash // of the state that was read
+	people
+	// If the view was derived from that of another state, base is its root, and changed has the keys whose
+	// rows differ.
+	base    object.Hash
+	changed []Key
+
 	settings   map[string]uint64
 	limits     Limits   // only the limits that this Directory sets itself
 	engine     string   // name of the consensus engine in the settings; empty for none
@@ -136,35 +137,40 @@ type View struct {
 
 // Identities returns all identities, sorted by name. The caller must not modify them.
 func (v *View) Identities() []*Identity {
-	return lists.Map(slices.Sorted(maps.Keys(v.identities)), v.Identity)
-}
-
-// Identity returns the identity with the given name, or nil if there is none.
-func (v *View) Identity(name string) *Identity { return v.identities[name] }
-
-// Keys returns the current and former keys of an identity, sorted by the height of their last change.
-func (v *View) Keys(identity string) []KeyRecord {
-	var all []KeyRecord
-	for _, k := range v.keys {
-		if k.Identity == identity {
-			all = append(all, *k)
-		}
-	}
-	slices.SortFunc(all, compareKeyAge)
+	all := list[*Identity](v.identities, "")
+	slices.SortFunc(all, func(a, b *Identity) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }
 
-// compareKeyAge orders keys by the height of their last change.
-func compareKeyAge(a, b KeyRecord) int {
-	return cmp.Or(cmp.Compare(a.Changed, b.Changed), slices.Compare(a.Key[:], b.Key[:]))
+// Identity returns the identity with the given name, or nil if there is none.
+func (v *View) Identity(name string) *Identity {
+	return get[*Identity](v.identities, identityKey(name))
+}
+
+// Keys returns the current and former keys of an identity, sorted by the height of their last change.
+func (v *View) Keys(identity string) []KeyRecord {
+	return sortByAge(list[*KeyRecord](v.keysByName, identity+separator))
+}
+
+// KeyRecords returns the records of all keys, sorted by the height of their last change.
+func (v *View) KeyRecords() []KeyRecord { return sortByAge(list[*KeyRecord](v.keys, "")) }
+
+func sortByAge(records []*KeyRecord) (all []KeyRecord) {
+	for _, r := range records {
+		all = append(all, *r)
+	}
+	slices.SortFunc(all, func(a, b KeyRecord) int {
+		return cmp.Or(cmp.Compare(a.Changed, b.Changed), slices.Compare(a.Key[:], b.Key[:]))
+	})
+	return all
 }
 
 // Grants returns all grants, sorted by subject and pattern.
-func (v *View) Grants() []Grant { return slices.Clone(v.grants) }
+func (v *View) Grants() []Grant { return list[Grant](v.grants, "") }
 
 // KeyState returns the state of a key, and Unknown if the Directory does not have it.
 func (v *View) KeyState(k Key) KeyState {
-	if r := v.keys[k]; r != nil {
+	if r := v.record(k); r != nil {
 		return r.State
 	}
 	return Unknown
@@ -172,7 +178,7 @@ func (v *View) KeyState(k Key) KeyState {
 
 // Record returns the record of a key, and false if it is unknown.
 func (v *View) Record(k Key) (KeyRecord, bool) {
-	if r := v.keys[k]; r != nil {
+	if r := v.record(k); r != nil {
 		return *r, true
 	}
 	return KeyRecord{}, false
@@ -181,11 +187,11 @@ func (v *View) Record(k Key) (KeyRecord, bool) {
 // Holder returns the identity of which k is a current key, or nil if there is none or it is not valid at the
 // given time.
 func (v *View) Holder(k Key, atMillis uint64) *Identity {
-	r := v.keys[k]
+	r := v.record(k)
 	if r == nil || r.State != Current {
 		return nil
 	}
-	if i := v.identities[r.Identity]; i != nil && i.isValidAt(atMillis) {
+	if i := v.Identity(r.Identity); i != nil && i.isValidAt(atMillis) {
 		return i
 	}
 	return nil
@@ -198,10 +204,9 @@ func (v *View) Permission(k Key, branch string, atMillis uint64) Permission {
 	if v.KeyState(k) == Revoked {
 		return None
 	}
-	who := v.Holder(k, atMillis)
 	may := None
-	for _, g := range v.grants {
-		if g.May > may && g.covers(branch) && (g.Subject == Anyone || who != nil && who.matchesSubject(g.Subject)) {
+	for _, g := range v.GrantsTo(v.Holder(k, atMillis)) {
+		if g.May > may && g.covers(branch) {
 			may = g.May
 		}
 	}
@@ -212,11 +217,11 @@ func (v *View) Permission(k Key, branch string, atMillis uint64) Permission {
 // height of the Directory as of the block that the batch's author cited. If k was rotated after that height,
 // it has the permissions of its successor until its grace period ends.
 func (v *View) PermissionBefore(k Key, branch string, atMillis, markHeight uint64) Permission {
-	r := v.keys[k]
+	r := v.record(k)
 	if r == nil || r.State != Rotated || markHeight >= r.Changed || atMillis > r.Until {
 		return v.Permission(k, branch, atMillis)
 	}
-	if i := v.identities[r.Identity]; i != nil {
+	if i := v.Identity(r.Identity); i != nil {
 		return v.Permission(i.Key, branch, atMillis)
 	}
 	return None
@@ -271,8 +276,5 @@ func (d *Directory) MayRead(k Key, atMillis uint64) bool {
 	if d.KeyState(k) == Revoked {
 		return false
 	}
-	who := d.Holder(k, atMillis)
-	return slices.ContainsFunc(d.grants, func(g Grant) bool {
-		return g.May >= Read && (g.Subject == Anyone || who != nil && who.matchesSubject(g.Subject))
-	})
+	return slices.ContainsFunc(d.GrantsTo(d.Holder(k, atMillis)), func(g Grant) bool { return g.May >= Read })
 }

@@ -9,6 +9,25 @@ import (
 
 func keyOf(n byte) Key { return Key{n} }
 
+func (p *people) setGrants(grants []Grant) {
+	p.grants = index{}
+	for _, g := range grants {
+		p.addGrant(g)
+	}
+}
+
+func (p *people) removeKey(k Key) {
+	var old people
+	old.addKey(p.record(k))
+	*p = p.replace(&old, &people{})
+}
+
+func (p *people) removeIdentity(name string) {
+	var old people
+	old.addIdentity(&Identity{Name: name})
+	*p = p.replace(&old, &people{})
+}
+
 // sampleDirectory returns a Directory that has one person for each state of a key.
 func sampleDirectory() *Directory {
 	d := &Directory{Founder: object.Identity{Key: keyOf(1), Name: "ada"}, Owner: object.Identity{Key: keyOf(1), Name: "ada"}}
@@ -23,12 +42,12 @@ func sampleDirectory() *Directory {
 		case Rotated:
 			r.Until = 2000
 			i.Key = keyOf(n + 100)
-			d.keys[i.Key] = &KeyRecord{Key: i.Key, Identity: name, State: Current, Changed: 5}
+			d.addKey(&KeyRecord{Key: i.Key, Identity: name, State: Current, Changed: 5})
 		case Revoked:
 			i.Key = Key{}
 		}
-		d.keys[r.Key] = r
-		d.identities[name] = i
+		d.addKey(r)
+		d.addIdentity(i)
 	}
 	add(2, "ben", Current, nil)
 	add(3, "cleo", Rotated, nil)
@@ -58,7 +77,7 @@ func TestPermissionFollowsGrantAndKeyState(t *testing.T) {
 		} {
 			d := sampleDirectory()
 			if may != None {
-				d.grants = []Grant{{Subject: subject, Pattern: "*", May: may}}
+				d.setGrants([]Grant{{Subject: subject, Pattern: "*", May: may}})
 			}
 			for person, n := range people {
 				want := None
@@ -89,7 +108,7 @@ func TestPermissionFollowsGrantAndKeyState(t *testing.T) {
 
 func TestRotatedKeysCountForOlderMarks(t *testing.T) {
 	d := sampleDirectory()
-	d.grants = []Grant{{Subject: "cleo", Pattern: "*", May: Write}}
+	d.setGrants([]Grant{{Subject: "cleo", Pattern: "*", May: Write}})
 	for _, test := range []struct {
 		at, mark uint64
 		want     Permission

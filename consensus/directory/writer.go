@@ -34,12 +34,12 @@ func ReadWriter(ctx context.Context, tree state.Tree, k Key, timesMillis ...uint
 
 	load(tableSettings, rowkey.Text("founded")) // every network has this setting
 	load(tableKeys, rowkey.Bytes(k[:]))
-	record := d.keys[k]
+	record := d.record(k)
 	if record == nil || len(d.settings) > 0 {
 		return false, read, err
 	}
 	load(tableIdentities, rowkey.Text(record.Identity))
-	who := d.identities[record.Identity]
+	who := d.Identity(record.Identity)
 	if who == nil {
 		return false, read, err
 	}

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/consensus/directory"
@@ -39,7 +40,9 @@ func Reaches(g directory.Grant, who *directory.Identity) bool {
 
 func grantsOf(v *directory.View, name string) []directory.Grant {
 	who := v.Identity(name)
-	return slices.DeleteFunc(v.Grants(), func(g directory.Grant) bool { return !Reaches(g, who) })
+	all := slices.DeleteFunc(v.GrantsTo(who), func(g directory.Grant) bool { return !Reaches(g, who) })
+	slices.SortStableFunc(all, func(a, b directory.Grant) int { return cmp.Compare(a.Subject, b.Subject) })
+	return all
 }
 
 // GrantedTo returns the permission on all branches that is granted to a name itself.
