@@ -15,25 +15,18 @@ import (
 // rotated but not revoked, and the owner's validity is unlimited. Network parameters change only by
 // amendments (checkElection).
 func Check(founder Key, before, after *View, height uint64) error {
-	changed := after.changedSince(before)
-	for _, k := range changed {
+	for _, k := range after.changedSince(before) {
 		switch old, now := before.record(k), after.record(k); {
-		case old == nil: // the second loop checks a new key
 		case now == nil:
 			return fmt.Errorf("%w: key %x was removed", ErrInvalid, k[:4])
-		case now.Identity != old.Identity:
-			return fmt.Errorf("%w: key %x was moved to another identity", ErrInvalid, k[:4])
-		case *now == *old:
-		case now.Kept != old.Kept:
-			return fmt.Errorf("%w: key %x changed whether a host stores it", ErrInvalid, k[:4])
-		case old.State == now.State, old.State == Revoked, now.State == Current:
-			return fmt.Errorf("%w: key %x cannot become %s again", ErrInvalid, k[:4], now.State)
-		}
-	}
-	for _, k := range changed {
-		switch old, now := before.record(k), after.record(k); {
-		case old != nil && *old == *now:
+		case old != nil && *now == *old:
 			continue
+		case old != nil && now.Identity != old.Identity:
+			return fmt.Errorf("%w: key %x was moved to another identity", ErrInvalid, k[:4])
+		case old != nil && now.Kept != old.Kept:
+			return fmt.Errorf("%w: key %x changed whether a host stores it", ErrInvalid, k[:4])
+		case old != nil && (old.State == now.State || old.State == Revoked || now.State == Current):
+			return fmt.Errorf("%w: key %x cannot become %s again", ErrInvalid, k[:4], now.State)
 		case now.Changed != height:
 			return fmt.Errorf("%w: key %x changed at height %d, but records height %d", ErrInvalid, k[:4], height, now.Changed)
 		case old == nil && now.State == Rotated && k != founder: // the founder's first key has no row
