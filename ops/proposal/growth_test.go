@@ -17,14 +17,14 @@ import (
 	"aergo/repo/ref"
 )
 
-// countedFS counts the reads of the files of branches.
+// countedFS counts the reads of the files of branches, and of those that track origin.
 type countedFS struct {
 	billy.Filesystem
 	reads *atomic.Int64
 }
 
 func (c countedFS) Open(name string) (billy.File, error) {
-	if path.Base(path.Dir(name)) == "branches" {
+	if folder := path.Base(path.Dir(name)); folder == "branches" || folder == "origin" {
 		c.reads.Add(1)
 	}
 	return c.Filesystem.Open(name)
@@ -77,6 +77,30 @@ func TestOpenProposalsDoNotSlowOthers(t *testing.T) {
 	}
 	if more := pushing[1] - pushing[0]; more > few*(factor-1) { // the pusher gets one list of all
 		t.Errorf("a push beside %d more proposals reads %d more branches", few*(factor-1), more)
+	}
+}
+
+func TestProposingInACloneReadsEachTrackedBranchOnce(t *testing.T) {
+	t.Parallel()
+	const few, many = 5, 30
+	w, reads := repotest.NewWorld(t), new(atomic.Int64)
+	repotest.Put(t, w.Init("home", "ada"), "bolt", "price", 1)
+	must.Do(t, w.Clone("home", "clone", "ada").Close())
+	clone := w.Open("clone", "ada", countedFS{w.Paths["clone"], reads})
+
+	var costs [many + 1]int64
+	for i := range costs {
+		_, err := clone.CheckoutNew(t.Context(), ref.Name(fmt.Sprint("p", i)), "master")
+		must.Do(t, err)
+		repotest.Put(t, clone, fmt.Sprint("nut", i), "price", i)
+		reads.Store(0)
+		p, err := clone.Review(t.Context(), proposal.Request{Remote: "origin", Kind: proposal.Open})
+		if costs[i] = reads.Load(); err != nil || p.Number != uint64(i+1) || p.Waits != "" {
+			t.Fatalf("proposal %d is %+v: %v", i+1, p, err)
+		}
+	}
+	if more := costs[many] - costs[few]; costs[few] == 0 || more > many-few {
+		t.Errorf("beside %d more proposals it reads %d more branches than %d", many-few, more, costs[few])
 	}
 }
 

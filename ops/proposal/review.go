@@ -89,7 +89,7 @@ func (v Service) Review(ctx context.Context, req Request) (Proposal, error) {
 	}
 	act.TimeMillis = r.Now()
 	act.sign(l.Directory.Lineage, signer.Private)
-	if err := v.deliver(ctx, req.Remote, into, act.submission()); err != nil {
+	if err := v.deliver(ctx, req.Remote, into, &act); err != nil {
 		return Proposal{}, err
 	}
 	if req.Kind == Require {
@@ -126,9 +126,9 @@ func folderError() error {
 
 // deliver submits a signed action on a proposal to the remote named to, and fetches the result. If to is
 // empty, this repository accepts the action itself. into is the branch that a merge changes.
-func (v Service) deliver(ctx context.Context, to string, into ref.Name, s mempool.Submission) error {
+func (v Service) deliver(ctx context.Context, to string, into ref.Name, act *Act) error {
 	if to == "" {
-		_, err := Accept(ctx, v.in, s)
+		_, err := Accept(ctx, v.in, act.submission())
 		return err
 	}
 
@@ -139,14 +139,28 @@ func (v Service) deliver(ctx context.Context, to string, into ref.Name, s mempoo
 		}
 		return out, err
 	}
-	if err := remote.Deliver(ctx, v.in, to, into, s, inFolder); err != nil {
+	if err := remote.Deliver(ctx, v.in, to, into, act.submission(), inFolder); err != nil {
 		return err
+	}
+	if act.Kind == Open && v.fetchOwnAct(ctx, to) {
+		return nil
 	}
 	if _, err := remote.Fetch(ctx, v.in, to, ""); err != nil {
 		return hint.With(fmt.Errorf("the request succeeded on %s, but fetching the result failed: %w", to, err),
 			"there is no need to repeat the request; run aergo fetch to see its result")
 	}
 	return nil
+}
+
+// fetchOwnAct fetches only the branch of proposals, and reports whether it has just one new block. The other
+// branches, of which there may be thousands, then need not be fetched a second time.
+func (v Service) fetchOwnAct(ctx context.Context, from string) bool {
+	fetched, err := remote.Fetch(ctx, v.in, from, Branch)
+	if err != nil {
+		return false
+	}
+	head, err := v.in.Resolve(ctx, fetched.Branches[0].Head.String())
+	return err == nil && head.Parent == fetched.Branches[0].Before
 }
 
 // completeAct completes act, a user's action on an existing proposal. It fills in the proposal's target

@@ -113,7 +113,7 @@ func RestoreRequired(ctx context.Context, r *plumbing.Repository, name string) {
 	lost, _ := findLostRequired(ctx, r, name)
 	for _, e := range lost {
 		what := fmt.Sprintf("the statuses that %s requires (%s)", e.Into, cmp.Or(e.Text, "none"))
-		if err := Of(r).deliver(ctx, name, "", e.submission()); err != nil {
+		if err := Of(r).deliver(ctx, name, "", &e.Act); err != nil {
 			r.Opts.Note(fmt.Sprintf("%s has lost %s, which aergo proposals rule sets again: %v", name, what, err))
 			continue
 		}

@@ -36,25 +36,25 @@ func (f *fetchJob) readErasures(ctx context.Context, l *branch.Ledger, from exch
 			f.repo.Opts.Note(fmt.Sprintf("ignored the erasure %s, whose signer is not known here as an administrator", t.Name))
 		}
 	}
-	branches, err := f.repo.Refs.Branches(ctx)
-	if err != nil {
-		return err
-	}
 	f.erased, err = readIncomingErasures(ctx, f.repo, l, from, f.refs.Tags)
 	if err != nil {
 		return err
 	}
 	f.erased.isJudged = f.isTrusted()
+	if len(f.erased.Fresh) == 0 || !f.isTrusted() {
+		return nil
+	}
 
 	// Local work must not be committed again if it has arrived on any branch of the remote.
 	isUnpushed := func(b ref.Branch) bool {
 		tracked, err := f.repo.Refs.RemoteBranch(ctx, f.out.Remote, b.Name)
 		return err != nil || !isBehind(ctx, f.repo, b.Head, []object.Hash{tracked.Head})
 	}
-	if len(f.erased.Fresh) > 0 && f.isTrusted() && slices.ContainsFunc(branches, isUnpushed) {
+	branches, err := f.repo.Refs.Branches(ctx)
+	if slices.ContainsFunc(branches, isUnpushed) {
 		f.heads = append(f.heads, headsOf(f.refs.Branches)...)
 	}
-	return nil
+	return err
 }
 
 // admitErasures applies the fetched erasures, and refuses a colleague's blocks that bring erased values back.

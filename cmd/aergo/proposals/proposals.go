@@ -3,6 +3,7 @@ package proposals
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,6 +45,9 @@ func (f *remoteFlags) readFlags(c *cobra.Command) {
 // resolve returns the name of the remote that has the proposals, or "" for this repository. This repository
 // is the default if it has proposals of its own, or no origin.
 func (f *remoteFlags) resolve(ctx context.Context, r repo.API) (string, error) {
+	if !f.here && f.remote == "" && tracksOnly(ctx, r) {
+		return string(repo.DefaultRemote), nil
+	}
 	remotes, err := r.Remotes(ctx)
 	if err != nil {
 		return "", err
@@ -59,6 +63,13 @@ func (f *remoteFlags) resolve(ctx context.Context, r repo.API) (string, error) {
 		return "", cli.Usagef("aergo remote lists them", "there is no remote %q", f.remote)
 	}
 	return f.remote, nil
+}
+
+// tracksOnly reports whether a clone has the proposals of its origin, and none of its own. It lists no refs.
+func tracksOnly(ctx context.Context, r repo.API) bool {
+	_, ownErr := r.Resolve(ctx, string(proposal.Branch))
+	_, err := r.Resolve(ctx, string(repo.DefaultRemote+"/"+proposal.Branch))
+	return err == nil && errors.Is(ownErr, repo.ErrNoRevision)
 }
 
 // withProposals calls fn with the repository and the remote that has the proposals. It first fetches from
