@@ -504,9 +504,12 @@ func mergedCounts(m repo.MergeResult) (parts []string) {
 
 // countDependents counts the exclusions of a merge that only wait with another of them.
 func countDependents(m repo.MergeResult) (n int) {
-	isListed := map[repo.TxID]bool{}
+	isListed, inLarge := map[repo.TxID]bool{}, 0
 	for _, c := range m.Cells {
 		for _, x := range c.Others {
+			if int(x.DependentCount) > len(x.Dependents) { // only the first are listed
+				inLarge += int(x.DependentCount)
+			}
 			for _, later := range x.Dependents {
 				if later.By != nil {
 					isListed[later.By.Transaction] = true
@@ -522,5 +525,5 @@ func countDependents(m repo.MergeResult) (n int) {
 	if n == len(m.Excluded) { // their leader has waited before, or is discarded
 		return 0
 	}
-	return n
+	return max(n, min(inLarge, len(m.Excluded)-len(m.Cells)))
 }
