@@ -22,7 +22,7 @@ func (v Service) CountConflicts(ctx context.Context, req OpenCellsRequest) ([]ex
 		return nil, err
 	}
 	c := NewCounter(ctx, l, head)
-	err = EachRecordPage(ctx, l, head, req, func(page []*OpenRecord) error { return c.Add(ctx, page...) })
+	err = GroupsAt(ctx, l, head).EachRecordPage(ctx, req, func(page []*OpenRecord) error { return c.Add(ctx, page...) })
 	return c.Counts(), err
 }
 

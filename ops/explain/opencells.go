@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/internal/lists"
 	"aergo/ops/exchange"
@@ -39,8 +38,13 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 	if err != nil {
 		return err
 	}
-	return EachRecordPage(ctx, l, head, req, func(cells []*OpenRecord) error {
-		described, err := Describe(ctx, l, r.Opts.Forms, head, cells)
+	return GroupsAt(ctx, l, head).EachCell(ctx, r, req, fn)
+}
+
+// EachCell is [OpenCells] at the block of g. It ignores req.At.
+func (g *Groups) EachCell(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest, fn func(exchange.OpenCell) error) error {
+	return g.EachRecordPage(ctx, req, func(cells []*OpenRecord) error {
+		described, err := Describe(ctx, g.ledger, r.Opts.Forms, g.head, cells)
 		for i := 0; i < len(described) && err == nil; i++ {
 			err = fn(described[i])
 		}
@@ -48,15 +52,14 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 	})
 }
 
-// EachRecordPage calls fn with the records of the cells that [OpenCells] lists, some rows at a time. It
-// ignores req.At.
-func EachRecordPage(ctx context.Context, l *branch.Ledger, head branch.Block, req OpenCellsRequest, fn func([]*OpenRecord) error) error {
-	reader, err := newRecordReader(ctx, l, head, knownValues, false)
+// EachRecordPage is like EachCell, but passes the records of the cells, some rows at a time.
+func (g *Groups) EachRecordPage(ctx context.Context, req OpenCellsRequest, fn func([]*OpenRecord) error) error {
+	reader, err := newRecordReader(ctx, g.ledger, g.head, knownValues, false)
 	if err != nil {
 		return err
 	}
 
-	req.Table, err = query.Snapshot{Ledger: l, Tree: reader.tree}.TableID(ctx, req.Table)
+	req.Table, err = query.Snapshot{Ledger: g.ledger, Tree: reader.tree}.TableID(ctx, req.Table)
 	if err != nil {
 		return err
 	}
@@ -64,13 +67,12 @@ func EachRecordPage(ctx context.Context, l *branch.Ledger, head branch.Block, re
 	if err != nil {
 		return err
 	}
-	groups := GroupsAt(ctx, l, head)
 	for from, size := 0, firstPageRows; from < len(rows); from, size = from+size, pageRows {
 		records, err := reader.read(ctx, rows[from:min(from+size, len(rows))])
 		if err != nil {
 			return err
 		}
-		if err := visitPage(ctx, reader, groups, records.Cells, fn); err != nil {
+		if err := visitPage(ctx, reader, g, records.Cells, fn); err != nil {
 			return err
 		}
 	}
@@ -78,7 +80,7 @@ func EachRecordPage(ctx context.Context, l *branch.Ledger, head branch.Block, re
 	switch {
 	case req.Rows != nil:
 	case req.Table == "":
-		return eachWithoutCell(ctx, reader, groups, fn)
+		return eachWithoutCell(ctx, reader, g, fn)
 	case len(rows) == 0: // a misspelt name must not look like a table without conflicts
 		return query.CheckTable(ctx, reader.tree, req.Table)
 	}

@@ -141,7 +141,7 @@ func (b *bulkResolver) selectConflicts(ctx context.Context) error {
 	names := b.schemas(ctx)
 	var cells []*explain.OpenRecord
 	wholeRow := ""
-	err := explain.EachRecordPage(ctx, b.ledger, b.head, explain.OpenCellsRequest{Table: b.req.Table}, func(page []*explain.OpenRecord) error {
+	err := b.groupsAt(ctx, b.head).EachRecordPage(ctx, explain.OpenCellsRequest{Table: b.req.Table}, func(page []*explain.OpenRecord) error {
 		for _, o := range page {
 			if o.Field == cellmerge.Existence {
 				wholeRow = o.Row
@@ -334,7 +334,7 @@ func (b *bulkResolver) report(ctx context.Context, before branch.Block) (err err
 		tx         exchange.TxID
 	}
 	remains := map[side]bool{}
-	err = explain.EachRecordPage(ctx, b.ledger, b.head, explain.OpenCellsRequest{}, func(page []*explain.OpenRecord) error {
+	err = b.groupsAt(ctx, b.head).EachRecordPage(ctx, explain.OpenCellsRequest{}, func(page []*explain.OpenRecord) error {
 		for _, o := range page {
 			for _, x := range o.Others {
 				remains[side{o.Row, o.Field, x.Tx}] = true

@@ -58,7 +58,7 @@ func NewAdviser(ctx context.Context, r *plumbing.Repository, rev string) (*Advis
 		b = ref.Branch{Head: head.ID}
 	}
 	at := decisionBuilder{change: &plumbing.Change{Repo: r}, ledger: plumbing.AsUpgraded(l), branch: b, head: head}
-	at.groups = map[object.Hash]*explain.Groups{}
+	at.groups = map[object.Hash]*explain.Groups{head.ID: explain.GroupsAt(ctx, l, head)} // the trials share them with the listing
 	return &Adviser{
 		at: at, trialsLeft: min(maxTrials, maxTrialReads/max(open, 1)),
 		runsAgain: map[[2]string]bool{}, txs: &txReader{explain.NewOperationReader(l)},
@@ -74,7 +74,7 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req explain.OpenCell
 	if err != nil {
 		return err
 	}
-	return explain.OpenCells(ctx, r, req, func(c exchange.OpenCell) error {
+	return adviser.at.groupsAt(ctx, adviser.at.head).EachCell(ctx, r, req, func(c exchange.OpenCell) error {
 		if err := adviser.Advise(ctx, &c); err != nil {
 			return err
 		}

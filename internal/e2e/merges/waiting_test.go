@@ -7,8 +7,10 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/exchange"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/state/key"
 )
 
 // allocatedBy returns the bytes that fn allocates. Its test must not run in parallel.
@@ -76,6 +78,30 @@ func TestAConflictIsResolvedWithLittleWorkForOtherWaitingTransactions(t *testing
 			}
 			return err
 		})
+	}
+	if each := (costs[1] - costs[0]) / (many - few); each > maxBytesEach {
+		t.Errorf("each other waiting transaction allocates %d bytes", each)
+	}
+}
+
+// The listing and its trial of a choice must share one scan of the waiting transactions.
+func TestAConflictIsListedWithLittleWorkForOtherWaitingTransactions(t *testing.T) {
+	const few, many, maxBytesEach = 300, 3000, 13_500
+	var costs [2]uint64
+	for i, n := range [...]int{few, many} {
+		r := withConflicts(t, n, false, loggedEdit)
+		req := repo.OpenCellsRequest{Rows: &exchange.RowList{Keys: []exchange.RowKey{{Table: "t", Key: []key.Component{key.Int(7)}}}}}
+		req.TriesChoices = true
+		isTried := false
+		costs[i] = allocatedBy(t, func() error {
+			return r.OpenCells(t.Context(), req, func(c repo.OpenCell) error {
+				isTried = c.Others[0].IsTried
+				return nil
+			})
+		})
+		if !isTried {
+			t.Fatal("the choice is not tried")
+		}
 	}
 	if each := (costs[1] - costs[0]) / (many - few); each > maxBytesEach {
 		t.Errorf("each other waiting transaction allocates %d bytes", each)
