@@ -9,7 +9,8 @@ import (
 
 // It counts the allocations of the whole process, so it must not run in parallel.
 func TestProposeReadsNoOtherLocalBranch(t *testing.T) {
-	const few, many, maxEach = 20, 220, 10 // reading a branch takes dozens of allocations
+	// Each branch is an operation, and commands check the last 64. Reading one takes dozens of allocations.
+	const few, many, maxEach = 70, 270, 10
 	for _, isClone := range []bool{false, true} {
 		var costs [2]int64
 		for i, n := range [...]int{few, many} {

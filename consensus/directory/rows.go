@@ -83,17 +83,16 @@ func (d *Directory) ViewAfter(ctx context.Context, tree state.Tree) (View, error
 		return *next, nil
 	}
 	old, new, err := ReadDifference(ctx, state.New(tree.Reader(), d.root), tree)
-	v := newView()
-	v.people = d.replace(&old.people, &new.people)
-	if err != nil || v.identities.len() > MaxIdentities || v.keys.len() > maxKeys || v.grants.len() > MaxGrants {
-		return ReadView(ctx, tree) // the nodes of d may be missing, and only a full read can judge the state
+	if err != nil { // the nodes of d may be missing, and only a full read can judge the state
+		return ReadView(ctx, tree)
 	}
 
-	v.base, v.changed = d.root, keysOf(&old, &new)
-	for _, name := range slices.Concat(old.listNames(), new.listNames()) {
-		if v.checkPerson(name) != nil {
-			return ReadView(ctx, tree)
-		}
+	v := newView()
+	v.people, v.base, v.changed = d.replace(&old.people, &new.people), d.root, keysOf(&old, &new)
+	isTooLarge := v.identities.len() > MaxIdentities || v.keys.len() > maxKeys || v.grants.len() > MaxGrants
+	isWrong := func(name string) bool { return v.checkPerson(name) != nil }
+	if isTooLarge || slices.ContainsFunc(slices.Concat(old.listNames(), new.listNames()), isWrong) {
+		return ReadView(ctx, tree) // for its error
 	}
 	if v, err = readView(ctx, tree, v); err == nil {
 		d.next.Store(&v)
@@ -328,12 +327,11 @@ func (g *Grant) brokenRule() string {
 
 // check returns an error if rows contradict each other.
 func (v *View) check() error {
-	if !v.base.IsZero() {
-		return v.checkNetwork()
-	}
-	for _, name := range v.listNames() {
-		if err := v.checkPerson(name); err != nil {
-			return err
+	if v.base.IsZero() {
+		for _, name := range v.listNames() {
+			if err := v.checkPerson(name); err != nil {
+				return err
+			}
 		}
 	}
 	return v.checkNetwork()

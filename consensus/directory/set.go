@@ -172,7 +172,10 @@ func (d *Directory) followsClosely(ctx context.Context, objects store.Reader, id
 	at := d.ID
 	for range d.Height - height {
 		h, err := loadHeader(ctx, objects, at)
-		if err != nil || !h.Absorbed.IsZero() { // d may come from another store
+		if err != nil { // d may come from another store
+			return false
+		}
+		if !h.Absorbed.IsZero() {
 			return false
 		}
 		at = h.Parent

@@ -95,7 +95,8 @@ func TestProposingInACloneReadsEachTrackedBranchOnce(t *testing.T) {
 		repotest.Put(t, clone, fmt.Sprint("nut", i), "price", i)
 		reads.Store(0)
 		p, err := clone.Review(t.Context(), proposal.Request{Remote: "origin", Kind: proposal.Open})
-		if costs[i] = reads.Load(); err != nil || p.Number != uint64(i+1) || p.Waits != "" {
+		costs[i] = reads.Load()
+		if err != nil || p.Number != uint64(i+1) || p.Waits != "" {
 			t.Fatalf("proposal %d is %+v: %v", i+1, p, err)
 		}
 	}
