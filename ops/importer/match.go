@@ -87,13 +87,14 @@ type matcher struct {
 	tuples  [][]byte             // the table's keys, ascending
 	changes change.List
 
-	blank, unmatched, otherKeys int64 // lines that are left out, in whole or in part
+	blank, unmatched, totals, otherKeys int64 // lines that are left out, in whole or in part
 }
 
 // listLine is a line of a list.
 type listLine struct {
-	cells map[string][]byte // by their names in the table; nil if blank
-	row   *rowname.Name     // the last row that has matched
+	cells    map[string][]byte // by their names in the table; nil if blank
+	row      *rowname.Name     // the last row that has matched
+	isTotals bool              // it is no new row
 }
 
 func (m *matcher) readList(data []byte, req Request) (err error) {
@@ -111,8 +112,9 @@ func (m *matcher) readList(data []byte, req Request) (err error) {
 	}
 	m.columns = slices.Sorted(maps.Keys(inFile))
 
-	return m.file.Rows.Each(func(_ int, _, row []byte) error {
-		line := &listLine{cells: map[string][]byte{}}
+	totals := m.file.Rows.TotalsLine()
+	return m.file.Rows.Each(func(i int, _, row []byte) error {
+		line := &listLine{cells: map[string][]byte{}, isTotals: totals > 0 && m.file.Rows.Line(i) >= totals && req.LastRow == 0}
 		for name, as := range inFile {
 			line.cells[name] = bytes.Clone(cellIn(row, as))
 		}
@@ -235,6 +237,10 @@ func (m *matcher) addUnmatched() error {
 		if line.row != nil {
 			continue
 		}
+		if line.isTotals {
+			m.totals++
+			continue
+		}
 		c := format.Change{Added: true, Tuple: m.keyOf(line, nextKey)}
 		if m.OnlyUpdates || c.Tuple == nil {
 			m.unmatched++
@@ -285,6 +291,9 @@ func (m *matcher) notes() (notes []string) {
 			why = ", since a new row needs " + strings.Join(m.table.Schema.Key, " and ")
 		}
 		notes = append(notes, fmt.Sprintf("left out %s without a matching row%s", words.Count(m.unmatched, "line", ""), why))
+	}
+	if m.totals > 0 {
+		notes = append(notes, fmt.Sprintf("left out %s with totals", words.Count(m.totals, "line", "")))
 	}
 	if m.otherKeys > 0 {
 		notes = append(notes, fmt.Sprintf("ignored %s in which the file differs from the table", words.Count(m.otherKeys, "key", "")))
