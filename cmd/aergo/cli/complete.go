@@ -11,6 +11,7 @@ import (
 	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/ref"
+	"aergo/sql/builtin"
 )
 
 // completer lists the possible values of an argument. A nil completer offers none.
@@ -63,6 +64,9 @@ func SuggestName(ctx context.Context, r repo.API, name string, names completer, 
 	candidates := names(ctx, r)
 	if slices.Contains(candidates, name) {
 		return err
+	}
+	if _, absent := r.Get(ctx, builtin.ViewTable, name, ""); absent == nil && errors.Is(err, repo.ErrNoTable) {
+		return WithHint("it is a view; read it with aergo sql 'SELECT * FROM "+name+"' --format csv", err)
 	}
 	if meant, ok := ui.Suggest(name, candidates); ok {
 		return WithHint("did you mean "+meant+"?", err)
