@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,14 +99,19 @@ func (cp *comparer) uneditedCopy(ctx context.Context, name string) (*edits, erro
 }
 
 // findCommittedForm compares a workbook with the forms of earlier commits, if the user has said that it is
-// outdated. The record has only the forms that aergo has replaced since the last save.
+// outdated. The record has only the forms that aergo has replaced since the last save. If the file is only
+// suspected, such a form is a question.
 func (cp *comparer) findCommittedForm(ctx context.Context, name string, e *edits) error {
-	if e.book == nil || e.stated == (statedBase{}) || e.book.SinceCopy.Size() == 0 {
+	isStated, isBase := e.stated != statedBase{}, e.stated.revision != ""
+	isAsked := func(other string) bool { return cp.cache[other] != nil && cp.cache[other].question != nil } // as openBook has found
+	req := repo.LogRequest{Rev: "HEAD", Table: repo.TrackedFilesTable, Merged: true, Limit: 2 * maxEarlierForms}
+	switch {
+	case e.book == nil || e.book.SinceCopy.Size() == 0, !isStated && (e.question != nil || e.book.Own.CountCells() == 0):
 		return nil
-	}
-	req, isBase := repo.LogRequest{Rev: e.stated.revision, Limit: 1}, e.stated.revision != ""
-	if !isBase {
-		req = repo.LogRequest{Rev: "HEAD", Table: repo.TrackedFilesTable, Merged: true, Limit: 2 * maxEarlierForms}
+	case isBase, !isStated && e.origin().Commit != "":
+		req = repo.LogRequest{Rev: cmp.Or(e.stated.revision, e.origin().Commit), Limit: 1}
+	case !isStated && !slices.ContainsFunc(cp.record.OtherTables(name), isAsked) && !cp.record.Files[name].IsInQuestion:
+		return nil
 	}
 	err := cp.api.SearchLog(ctx, req, func(b repo.Block) error {
 		at, err := cp.api.Resolve(ctx, b.ID.String())
@@ -117,12 +123,15 @@ func (cp *comparer) findCommittedForm(ctx context.Context, name string, e *edits
 				return err
 			}
 			then, err := t.comparer.uneditedCopy(ctx, name)
-			if err == nil {
-				e.book.Consider(then.book, isBase)
+			if err == nil && e.book.Consider(then.book, isBase) {
+				e.formCommit = b.ID.String()
 			}
 			return err
 		})
 	})
+	if e.formCommit != "" && !isStated {
+		e.question, e.agreed = askAbout(earlierForm), nil
+	}
 	e.hasNewForm, e.hasOldForm = e.book.Own.Size() > 0, e.book.IsOld
 	return importer.IgnoreNoVersion(err)
 }

@@ -61,19 +61,19 @@ func (wr *writer) applySharedBook(ctx context.Context, out *WriteResult, w *reco
 		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 		return ctx.Err()
 	}
-	return wr.writeDraft(out, d, before.Snapshot(w.Form.Outline), e.Latest().Data, shared)
+	return wr.writeDraft(out, d, before.Snapshot(w.Form.Outline), e, shared)
 }
 
 // writeDraft overwrites a workbook with the new version in d, and remembers the form that the overwritten
 // version had.
-func (wr *writer) writeDraft(out *WriteResult, d *draft.Draft, before *workbook.Snapshot, old []byte, shared form.Details) error {
+func (wr *writer) writeDraft(out *WriteResult, d *draft.Draft, before *workbook.Snapshot, e *edits, shared form.Details) error {
 	data, err := docversion.Renew(d.Data())
 	if err != nil {
 		return err
 	}
 	d.Tables[0].File.Data = data
 	state := &d.Tables[0].State.Form
-	earlier := record.EarlierForm{Book: state.Book, Shared: state.Shared, Version: docversion.Read(old), Next: docversion.Read(data)}
+	earlier := record.EarlierForm{Book: state.Book, Shared: state.Shared, Version: wr.stampsBefore(e).From, Next: docversion.Read(data)}
 	d.Share(wr.tracking.FormDigest(out.Path), shared)
 	// Forget the overwritten versions of the workbook's form in two cases. If the user has discarded their
 	// own form, they may make the same edits again. If the replaced form has other tables than the new form,
@@ -94,7 +94,7 @@ func (wr *writer) writeDraft(out *WriteResult, d *draft.Draft, before *workbook.
 		state.Earlier = slices.Delete(state.Earlier, 1, 2)
 	}
 
-	if err := wr.drafts.Put(d, earlier.Version, earlier.Next); err != nil {
+	if err := wr.drafts.Put(d, e.version(), earlier.Next); err != nil {
 		return err
 	}
 	out.Notes = append(append(out.Notes, d.Notes...), hasSharedForm)

@@ -29,6 +29,7 @@ type edits struct {
 	book       *book.Edits // nil unless the file is a workbook whose form has been compared
 	hasNewForm bool        // the user has changed the file's form
 	hasOldForm bool        // the file was saved with a form that aergo has replaced
+	formCommit string      // the commit whose form explains the workbook best, if that was searched for
 
 	frame frameEdit
 
@@ -157,7 +158,7 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 	if e.Deleted, err = cp.record.LoadChanges(w.Deleted, &e.Edits); err != nil {
 		return nil, err
 	}
-	if err := cp.findAncestor(ctx, w, e); err != nil {
+	if err := cp.findAncestor(ctx, name, e); err != nil {
 		return nil, err
 	}
 	if e.stated.revision == "" && e.stampedAt != "" && e.isDated { // the stamp tells the columns and the form too

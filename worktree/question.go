@@ -16,6 +16,8 @@ import (
 	"aergo/worktree/filename"
 )
 
+const earlierForm = "earlier contents outside its rows"
+
 // askAboutColumns sets e.question if only the columns of a file, or the text around its rows, are as they
 // were before one of aergo's writes.
 func (e *edits) askAboutColumns() {
@@ -27,11 +29,15 @@ func (e *edits) askAboutColumns() {
 	headings := lists.Map(slices.Sorted(maps.Values(e.WasCalled)), func(name string) string { return "the former heading " + name })
 	parts = slices.Concat(parts, headings, lists.Map(e.frame.unseen, func(field string) string { return "an earlier " + field }))
 	if e.hasOldForm && !e.File.Reading.IsText() { // a spreadsheet may save CSV in its own way each time
-		parts = append(parts, "earlier contents outside its rows")
+		parts = append(parts, earlierForm)
 	}
 	if len(parts) > 0 {
-		e.question = &copies.Question{Changes: 1, Parts: parts, Answers: []copies.Answer{copies.Before, copies.After}}
+		e.question = askAbout(parts...)
 	}
+}
+
+func askAbout(parts ...string) *copies.Question {
+	return &copies.Question{Changes: 1, Parts: parts, Answers: []copies.Answer{copies.Before, copies.After}}
 }
 
 // takeFormAsNew makes an edit of all that has returned to an earlier state outside the file's rows.

@@ -545,6 +545,7 @@ func (t *Tree) editsToMerge(ctx context.Context, p *plan) (*edits, error) {
 // planEdits is like planTransactions, but takes the file's edits in e instead of finding them itself.
 func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) error {
 	w := p.state
+	t.comparer.keepQuestions(ctx, p.Path, e)
 	switch {
 	case e.readErr != nil:
 		return &ReadError{Path: p.Path, Table: p.Table, Err: e.readErr}
@@ -634,7 +635,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 // recordOutdated keeps on record the version that an outdated copy came from. The copy's edits are dropped,
 // and the write that removes them cancels this step.
 func (p *plan) recordOutdated(rec *record.Record, e *edits) error {
-	p.nextState.Answer = ""
+	p.nextState.Answer, p.nextState.IsInQuestion = "", false
 	name, err := rec.StoreStep(record.Step{Changes: e.sincePresent, From: e.version(), Local: true}, e.Table.Schema)
 	if name != "" {
 		p.nextState.Since = slices.Concat([]string{name}, p.state.Since)

@@ -57,7 +57,8 @@ func (wr *writer) recordStep(ctx context.Context, w *record.File, e *edits, wrot
 	if w.Ahead, err = wr.record.StoreChanges(ahead, e.Table.Schema); err != nil || len(wrote) == 0 {
 		return err
 	}
-	s := record.Step{Changes: wrote, From: e.version(), Origin: e.origin(), Local: true, IsDeliberate: true}
+	s := wr.stampsBefore(e)
+	s.Changes, s.Local, s.IsDeliberate = wrote, true, true
 	if wr.cause.Discards && len(w.Since) == 0 {
 		return wr.record.AddPassed(w, e.Table.Schema, s)
 	}
@@ -80,6 +81,15 @@ func (wr *writer) recordStep(ctx context.Context, w *record.File, e *edits, wrot
 		return wr.record.MergeSteps(w, &e.Edits, record.MaxSteps-1)
 	}
 	return nil
+}
+
+// stampsBefore returns a step with the stamps that a file had before this update. Each of a workbook's tables
+// and its form get a write with a new stamp, but an editor can hold only the first.
+func (wr *writer) stampsBefore(e *edits) record.Step {
+	if wr.first == nil {
+		wr.first = &record.Step{From: e.version(), Origin: e.origin()}
+	}
+	return *wr.first
 }
 
 // describeWrite says in s whose changes a file is about to get.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"aergo/format"
 	"aergo/format/docversion"
@@ -46,6 +47,7 @@ type savedFile struct {
 	ahead     change.List   // the edits that the file had when aergo last wrote it
 	steps     []record.Step // newest first; the first len(record.File.Since) are writes since the last save
 	isForeign bool          // steps is one step from a commit, and not the file's own past
+	rest      func() copies.Signs
 
 	// The last result of pairAs.
 	undone change.List
@@ -55,49 +57,66 @@ type savedFile struct {
 // findAncestor finds the version of a working file from which the user's edits started. If that is not the
 // present one, it adjusts e so that the absence of the later changes is not taken for an edit. If the user
 // has to say which it is, it sets e.question.
-func (cp *comparer) findAncestor(ctx context.Context, w *record.File, e *edits) error {
-	ahead, err := cp.record.LoadChanges(w.Ahead, &e.Edits)
+func (cp *comparer) findAncestor(ctx context.Context, name string, e *edits) error {
+	w := cp.record.Files[name]
+	var restErr error
+	f, err := cp.openSaved(w, e, sync.OnceValue(func() (signs copies.Signs) {
+		signs, restErr = cp.readSigns(ctx, name, e)
+		return signs
+	}))
 	if err != nil {
 		return err
 	}
-	if err := e.MatchWith(ahead); err != nil {
-		return err
-	}
-	f := &savedFile{edits: e, ahead: ahead}
-	e.sincePresent = ahead.Inverse().Then(e.Changes)
 	e.typed, e.agreed = f.sincePresent, e.Changes
 	isIdle := len(e.typed) == 0 && w.MayHideCount()
 	e.saved = len(e.typed) > 0 || e.stated != statedBase{} && (isIdle || len(e.LackingColumns()) > 0)
-	if !e.saved && !isIdle || e.stated.answer == copies.After {
+	hasNewStamp := e.book != nil && e.origin() != docversion.ReadOrigin(e.Copy.Data) // it dates the other sheets too
+	if !e.saved && !isIdle && !hasNewStamp || e.stated.answer == copies.After {
 		return nil
 	}
 
 	if err := cp.loadPast(ctx, w, f); err != nil {
 		return err
 	}
-	file := copies.File{
-		Edits: f.editsSince, Counters: change.CountersOf(e.Table.Schema), HidesKey: e.File.HidesKey(),
-		TrustsCounters: !isIdle && !e.lacksVersion(), WasEdited: w.Agreed != "",
-	}
+	file := f.describe()
+	file.TrustsCounters = file.TrustsCounters && !isIdle
 	if e.stated.revision != "" {
 		return f.descendFrom(copies.Candidate{Version: copies.Version{ID: 1}, Behind: f.shownIn(f.steps[0])}, copies.Verdict{})
 	}
 	e.stated.answer = cmp.Or(e.stated.answer, w.Answer)
 	verdict, err := copies.Decide(file, f.versions(w), e.stated.answer != "")
-	if err != nil {
+	if err := cmp.Or(restErr, err); err != nil {
 		return err
 	}
 	switch {
 	case verdict.Older == nil:
 		return f.descendFrom(verdict.Newest, verdict)
 	case e.stated.answer == "" || verdict.Older.IsPartial:
-		e.question, e.agreed = f.ask(verdict), ahead.Then(verdict.Agreed)
+		e.question, e.agreed = f.ask(verdict), f.ahead.Then(verdict.Agreed)
 		if !verdict.Older.IsPartial {
 			e.doubted = verdict.Older.Behind
 		}
 		return nil
 	}
 	return f.descendFrom(*verdict.Older, verdict)
+}
+
+// openSaved returns a file with the edits e, without its steps.
+func (cp *comparer) openSaved(w *record.File, e *edits, rest func() copies.Signs) (*savedFile, error) {
+	ahead, err := cp.record.LoadChanges(w.Ahead, &e.Edits)
+	if err != nil {
+		return nil, err
+	}
+	err = e.MatchWith(ahead)
+	e.sincePresent = ahead.Inverse().Then(e.Changes)
+	return &savedFile{edits: e, ahead: ahead, rest: rest}, err
+}
+
+func (f *savedFile) describe() copies.File {
+	return copies.File{
+		Edits: f.editsSince, Counters: change.CountersOf(f.Table.Schema), HidesKey: f.File.HidesKey(),
+		TrustsCounters: !f.lacksVersion(), Rest: f.rest,
+	}
 }
 
 // loadPast sets f.steps. They are the file's own, unless the user or a stamp from elsewhere names a commit.
@@ -162,18 +181,21 @@ func (f *savedFile) versions(w *record.File) []copies.Version {
 	isStampFound := !f.isForeign && hasStamp(docversion.Read(f.Copy.Data), docversion.ReadOrigin(f.Copy.Data))
 	all[0].HasStamp = isStampFound
 	for i, s := range f.steps {
+		// All copies of one commit share an origin, so the file may be older than the first that came back.
+		mayBeSecond := origin.Commit != "" && !slices.ContainsFunc(f.steps[i+1:], func(s record.Step) bool { return s.Origin == origin })
 		v := copies.Version{ID: i + 1, Step: f.shownIn(s), HasStamp: hasStamp(s.From, s.Origin)}
 		v.IsOwn, v.IsPartial = s.Local || s.IsBlind, s.IsBlind || s.IsCut
 		switch {
 		case f.isForeign: // an unedited export may be meant to bring its rows back
-			v.Standing, v.IsOwn, v.HasStamp = copies.HandedOut, true, len(v.Step.Then(f.sincePresent)) > 0
+			v.Standing, v.IsOwn, v.HasStamp = copies.HandedOut, true, len(v.Step.Then(f.sincePresent)) > 0 || f.rest().HasEdits
 		case v.HasStamp && !isStampFound, i < len(w.Since) && !s.Local:
 			v.Standing = copies.HandedOut
-		case s.IsDeliberate:
+		case s.IsDeliberate && !mayBeSecond:
 			v.Standing = copies.Saved
 		default:
 			v.Standing = copies.Unlikely
 		}
+		v.HasStamp = v.HasStamp || mayBeSecond
 		all, isStampFound = append(all, v), isStampFound || v.HasStamp
 	}
 	return all

@@ -54,6 +54,7 @@ type writer struct {
 
 	cause   Cause
 	changed changedTables
+	first   *record.Step // see stampsBefore
 }
 
 func (t *Tree) newWriter(cause Cause) *writer {
@@ -117,6 +118,7 @@ func (t *Tree) writeAll(ctx context.Context, wr *writer) (out []WriteResult, err
 // writeTables updates one working file, and returns a result for each of its tables.
 func (wr *writer) writeTables(ctx context.Context, name, tableName string, layouts *importer.Layouts) []WriteResult {
 	defer wr.disk.Examine(name)()
+	wr.first = nil
 	main := WriteResult{Path: name, Table: tableName}
 	s, err := wr.beginSavedWrite(ctx, name, tableName, layouts)
 	if err := cmp.Or(wr.owner.CheckPath(name), err); err != nil {
@@ -276,6 +278,7 @@ func (wr *writer) writeChanges(ctx context.Context, out *WriteResult, e *edits, 
 		delete(wr.comparer.cache, out.Path)
 		return wr.record.StoreRowKeys(w, e.Copy) // the cells' types may have changed
 	}
+	wr.comparer.keepQuestions(ctx, out.Path, e)
 	if e.question != nil {
 		if len(e.doubted) == 0 || len(e.doubted.Then(in.changes)) > 0 { // the file would then contain a later change, and pass for new
 			return e.questionAbout(out.Path)

@@ -66,8 +66,8 @@ type Change struct {
 // Size returns the number of changes.
 func (c *Change) Size() int { return len(c.Details) + len(c.OtherChanges) }
 
-// countCells returns the number of cells with another content.
-func (c *Change) countCells() int {
+// CountCells returns the number of cells with another content.
+func (c *Change) CountCells() int {
 	return len(slices.DeleteFunc(c.Details.Addresses(), func(a workbook.Address) bool { return a.Aspect != workbook.Content }))
 }
 
@@ -77,7 +77,7 @@ func (c *Change) countCells() int {
 // one with fewer changes does. In a tie, c wins if the file has a change at an address where the two forms
 // differ. Nothing then shows that the user has seen the later text, so theirs should conflict with it.
 func (c *Change) explainsBetter(later *Change) bool {
-	if cells, others := c.countCells(), later.countCells(); cells != others {
+	if cells, others := c.CountCells(), later.CountCells(); cells != others {
 		return cells < others
 	}
 	if !c.Now.IsComparable(c.before) && c.Now.IsComparable(later.before) { // c, from another program, ignores formats
@@ -183,15 +183,16 @@ func (b *Edits) findEarlierForm(w *record.File, version string) error {
 }
 
 // Consider takes the form of then, an unedited workbook, for the one from which the user's edits started,
-// if isBase is set or if it explains the file better. Call Compare first.
-func (b *Edits) Consider(then *Edits, isBase bool) {
-	f, present := then.Own.EarlierForm, b.SinceCopy
+// if isBase is set or if it explains the file better, and reports whether it has. Call Compare first.
+func (b *Edits) Consider(then *Edits, isBase bool) bool {
+	f, present, best := then.Own.EarlierForm, b.SinceCopy, b.Own.Now
 	isPresent := f.Shared == present.Shared && maps.Equal(f.Details, present.Book.Details)
 	if isPresent && isBase {
 		b.Own, b.IsOld = present, false
 	} else if !isPresent && slices.Equal(f.Tables, present.Tables) {
 		b.consider(f, then.Own.before, isBase)
 	}
+	return b.Own.Now != best
 }
 
 func (b *Edits) consider(f record.EarlierForm, before *workbook.Snapshot, isBase bool) {

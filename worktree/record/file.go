@@ -23,6 +23,8 @@ type File struct {
 	Passed []string `json:"passed,omitempty"`
 	// Agreed names the stored list of the edits that were staged while the others were in question.
 	Agreed string `json:"agreed,omitempty"`
+	// IsInQuestion is set if the last save may be outdated. The edits that showed it may be staged by now.
+	IsInQuestion bool `json:"in_question,omitempty"`
 	// Answer is the user's answer to the question about the last save, if a refusal has stopped its staging.
 	Answer copies.Answer `json:"answer,omitempty"`
 	// Missed are the authors of the changes that the last save lacked, until the file gets these again.

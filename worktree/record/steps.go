@@ -158,7 +158,7 @@ func (r *Record) AddSave(w *File, e *importer.Edits, save Step, missed int) erro
 	}
 	save.Changes = agreed.Then(save.Changes)
 	w.Since, w.Passed = nil, w.Passed[max(missed-len(w.Since), 0):]
-	w.Agreed, w.Answer, w.WasCounted = "", "", false
+	w.Agreed, w.Answer, w.WasCounted, w.IsInQuestion = "", "", false, false
 	schema := e.Table.Schema.Copy()
 	for _, name := range e.Fresh {
 		schema.Columns = append(schema.Columns, table.Column{Name: name, ID: e.Table.Schema.NewID(name)})

@@ -83,7 +83,7 @@ func Compare(f File, candidates []Candidate) (Verdict, error) {
 		if err != nil {
 			return v, err
 		}
-		if r.isOwnUndo() && !f.WasEdited || r.equals(newest, f.HidesKey) {
+		if r.isOwnUndo() && f.rest() == (Signs{}) || r.equals(newest, f.HidesKey) {
 			continue
 		}
 		v.Agreed = agreeWith(v.Agreed, r, f.HidesKey)

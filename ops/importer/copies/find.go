@@ -21,8 +21,8 @@ type File struct {
 	// TrustsCounters lets an equal number in a counter show that the file has a change. That suits an edited
 	// working file, which is seldom outdated, and would otherwise be in question after each pulled sale.
 	TrustsCounters bool
-	// WasEdited is set if the present version has already taken some edits of the file.
-	WasEdited bool
+	// Rest, unless nil, reads the rest of the file. It is called only if the table's rows leave a doubt.
+	Rest func() Signs
 	// MayAdopt is set if the file may be a snapshot from elsewhere. Its source adopts corrections one by one,
 	// so that a later one says nothing about those before it.
 	MayAdopt bool
@@ -175,8 +175,10 @@ func (f File) examine(c, newer *Candidate) (*witness, error) {
 	isPutBack := func(changed format.Change) bool { return f.putsBack(&changed, sinceOlder[string(changed.Tuple)]) }
 	c.putsBack = slices.ContainsFunc(c.Behind, isPutBack)
 	c.putsBackStep = c.putsBack && slices.ContainsFunc(c.Step, isPutBack)
-	if n := f.countUndone(c.Behind, sinceOlder); f.asksAboutSaves && n > 1 && 2*n > len(c.Behind) && len(sinceOlder) > 0 {
-		c.Standing = max(c.Standing, Unlikely)
+	if n := f.countUndone(c.Behind, sinceOlder); f.asksAboutSaves && c.Standing == Saved && 2*n > len(c.Behind) {
+		if rest := f.rest(); rest.IsOld || n+rest.Undone > 1 && (len(sinceOlder) > 0 || rest.HasEdits) {
+			c.Standing = Unlikely
+		}
 	}
 
 	// A change that has been undone since shows nothing: the file may be the one that has made it.
