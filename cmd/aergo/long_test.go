@@ -147,7 +147,7 @@ func TestLongProposalsGuideMatchesProgramOutput(t *testing.T) {
 }
 
 func TestLongDatasetExamplesMatchProgramOutput(t *testing.T) {
-	runTour(t, "docs/guides/spreadsheets.md", 12)
+	runTour(t, "docs/guides/spreadsheets.md", 16)
 }
 
 func TestLongTeamGuideMatchesProgramOutput(t *testing.T) {
