@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/format/docversion"
 	"aergo/ops/importer"
+	"aergo/ops/importer/copies"
 	"aergo/repo"
 	"aergo/worktree/journal"
 	"aergo/worktree/record"
@@ -38,6 +39,20 @@ func (r Returned) Use(ctx context.Context, api repo.API, fn func(*Tree) error) e
 		}
 		return With(api, repository, "", fn)
 	})
+}
+
+// AskAboutForm returns a question if a workbook has the cells of an earlier commit outside its tables.
+func (r Returned) AskAboutForm(ctx context.Context, api repo.API) (q *copies.Question, err error) {
+	err = r.Use(ctx, api, func(t *Tree) error {
+		t.record.Files[r.Path].IsInQuestion = true
+		e, err := t.comparer.edits(ctx, r.Path)
+		if err == nil && e.formCommit != "" {
+			q = askAbout(earlierForm)
+			q.File, q.Base = r.Path, e.formCommit
+		}
+		return err
+	})
+	return q, err
 }
 
 func (r Returned) saveIn(ctx context.Context, t *Tree) (err error) {

@@ -97,7 +97,7 @@ func FindBases(ctx context.Context, api History, in Returning) (Bases, error) {
 	if s.versions, err = s.listVersions(ctx); err != nil {
 		return Bases{}, err
 	}
-	if !slices.ContainsFunc(s.versions[1:], func(v tableVersion) bool { return v.Standing > copies.Saved }) {
+	if !in.MayBeList && !slices.ContainsFunc(s.versions[1:], func(v tableVersion) bool { return v.Standing > copies.Saved }) {
 		return present, nil
 	}
 	data, err := in.Read()

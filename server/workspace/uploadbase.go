@@ -15,6 +15,7 @@ import (
 	"aergo/repo/object"
 	"aergo/server/gateway"
 	"aergo/worktree"
+	"aergo/worktree/filename"
 	"aergo/worktree/upload"
 )
 
@@ -202,7 +203,7 @@ func (j *uploadJob) findVersion(base string, versions []version) error {
 }
 
 func (j *uploadJob) setBase(p *upload.Plan, x version) (err error) {
-	p.Base, p.IsPlain = x.Commit.String(), x.IsPlain && !p.IsCopy
+	p.Base, p.IsPlain = x.Commit.String(), x.IsPlain && !p.IsCopy && len(p.Tracked) < 2
 	if p.Copy, err = versionsOf(j.visit, p.Updates).loadCopy(x); err != nil {
 		return errBaseGone
 	}
@@ -213,7 +214,7 @@ func (j *uploadJob) setBase(p *upload.Plan, x version) (err error) {
 const maxTriedTables = 6
 
 // findRenamedCopy makes a file with an unknown name update a table, if it comes from one of the caller's
-// versions of that table.
+// versions of that table, or is a copy of its workbook.
 func (j *uploadJob) findRenamedCopy(api repo.API) error {
 	ctx := j.visit.Context()
 	tables, err := api.Tables(ctx, "")
@@ -224,7 +225,8 @@ func (j *uploadJob) findRenamedCopy(api repo.API) error {
 	tries, isTried, mayHold := 0, map[string]bool{}, j.plan.MayHold()
 	for _, t := range tables {
 		versions, _ := j.listVersions(t.Name)
-		if len(versions) == 0 && !slices.Contains(stamped, t.Name) || isTried[t.Name] || tries == maxTriedTables {
+		isKnown := len(versions) > 0 || slices.Contains(stamped, t.Name)
+		if !isKnown && !filename.IsWorkbook(j.plan.Name) || isTried[t.Name] || tries == maxTriedTables {
 			continue
 		}
 		schema, err := api.Schema(ctx, t.Name, "")
@@ -234,18 +236,18 @@ func (j *uploadJob) findRenamedCopy(api repo.API) error {
 		if display.IsInternal(t.Name) || !mayHold(schema) {
 			continue
 		}
-		tries++
 		u := j.plan.File
 		u.Table = t.Name
 		p, refusal := j.planUpload(u)
-		if p == nil {
+		if p == nil || !isKnown && !p.IsStray() {
 			continue
 		}
+		tries++
 		bases, _, err := j.findBases(api, p, versions, func(version) copies.Standing { return copies.HandedOut })
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(bases.All, func(b importer.Base) bool { return b.IsClaimed || isHandedOut(b) && b.IsAlike }) {
+		if slices.ContainsFunc(bases.All, func(b importer.Base) bool { return b.IsClaimed || (isHandedOut(b) || p.IsStray()) && b.IsAlike }) {
 			j.plan = p
 			j.out.describePlan(p)
 			return refusal

@@ -20,6 +20,10 @@ const maxSearched = 32
 func (j *uploadJob) detectBase(api repo.API, current, replaced []version) error {
 	p, isDetected := j.plan, j.visit.Param("base") == detectBase
 	named, isContinued := j.findNamed(current, isDetected)
+	isDownload := func(x version) bool { return x.Upload == "" && !x.isOthers }
+	if p.IsStray() && !slices.ContainsFunc(slices.Concat(current, replaced), isDownload) { // all mailed copies have one name
+		named, isContinued = nil, false
+	}
 	versions := current
 	if !isContinued {
 		versions = slices.Concat(current, replaced)
@@ -36,7 +40,8 @@ func (j *uploadJob) detectBase(api repo.API, current, replaced []version) error 
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(bases.All, isHandedOut) && (isDetected || p.IsNew || bases.Question == nil) {
+	isOrigin := func(b importer.Base) bool { return isHandedOut(b) || p.IsStray() && b.IsAlike }
+	if !slices.ContainsFunc(bases.All, isOrigin) && (isDetected || p.IsNew || bases.Question == nil) {
 		return j.detectList(api, isDetected)
 	}
 
@@ -55,12 +60,12 @@ func (j *uploadJob) detectBase(api repo.API, current, replaced []version) error 
 	}
 
 	chosen := bases.Choose()
-	if !chosen.IsClaimed { // the caller's own come first
+	if !chosen.IsClaimed && slices.ContainsFunc(bases.All, isHandedOut) { // the caller's own come first
 		chosen = slices.MinFunc(slices.DeleteFunc(bases.All, func(b importer.Base) bool { return b.Handout < 0 }),
 			func(a, b importer.Base) int { return a.Handout - b.Handout })
 	}
 	j.base = new(j.versionOf(chosen, versions))
-	isStamped := j.base.Stamp.Commit != "" && j.base.Stamp == docversion.ReadOrigin(p.Data) || chosen.Handout < 0
+	isStamped := j.base.Stamp.Commit != "" && j.base.Stamp == docversion.ReadOrigin(p.Data) || chosen.Handout < 0 && chosen.IsClaimed
 	isKnown := isStamped || !isDetected || chosen.IsClaimed && (j.base.Upload == "" || isContinued)
 	if chosen.LosesRows && !isKnown { // a list from elsewhere would delete nothing
 		j.offerVersion(*j.base)

@@ -1,12 +1,16 @@
 package upload
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 
 	"aergo/format/docversion"
 	"aergo/ops/importer"
+	"aergo/ops/importer/copies"
 	"aergo/repo"
+	"aergo/worktree"
 	"aergo/worktree/contents"
 	"aergo/worktree/filename"
 	"aergo/worktree/journal"
@@ -66,9 +70,17 @@ func (p *Plan) FindBases(ctx context.Context, api repo.API, user string, version
 	if len(tables) == 0 {
 		tables = []Target{{Table: p.Updates, Reading: p.Reading}}
 	}
+	isNamed := func(v Version) bool { return v.Standing == copies.Named }
+	isStray := p.IsStray() && !slices.ContainsFunc(versions, isNamed)
+	if isStray {
+		user = "" // it may be anybody's, so it cannot take back the user's commits unasked either
+	}
 	var all []importer.Bases
 	for _, t := range tables {
 		t.Reading.Format = filename.Format(p.Name)
+		if !p.IsForeign {
+			t.Reading = p.endAboveFooter(t.Reading)
+		}
 		in := importer.Returning{
 			Name: p.Name, Read: func() ([]byte, error) { return p.Data, nil }, Request: t.Reading.Request(), User: user,
 			AddsToCounters: !p.IsForeign, MayBeList: !p.IsForeign,
@@ -85,7 +97,60 @@ func (p *Plan) FindBases(ctx context.Context, api repo.API, user string, version
 		if err != nil {
 			return bases, err
 		}
+		if bases.Question != nil && p.HasSheets && !p.IsForeign && bases.Older.Handout < 0 && !bases.Older.IsClaimed {
+			if bases.Older.Commit, err = findLastUnchanged(ctx, api, t.Table, bases.Older.Commit); err != nil {
+				return bases, err
+			}
+		}
 		all = append(all, bases)
 	}
+	if isStray && slices.ContainsFunc(all[0].All, func(b importer.Base) bool { return b.IsAlike }) {
+		form, err := p.findFormBases(ctx, api, all[0])
+		if err != nil {
+			return form, err
+		}
+		all = append(all, form)
+	}
+
+	// The answer "before" must reach back beyond the changes that any of the sheets lacks.
+	height := func(b importer.Bases) uint64 {
+		older, _ := api.Resolve(ctx, cmp.Or(b.Older.Commit, "HEAD")) // the search has just read it
+		return older.Height
+	}
+	slices.SortStableFunc(all, func(a, b importer.Bases) int { return cmp.Compare(height(a), height(b)) })
 	return importer.JoinBases(all), nil
+}
+
+// IsStray reports whether the upload may be a copy of the tracked workbook that names no commit.
+func (p *Plan) IsStray() bool {
+	return p.HasSheets && len(p.Tracked) > 0 && !p.IsForeign && !p.IsNew && docversion.ReadOrigin(p.Data).Commit == ""
+}
+
+// findFormBases returns the bases of the first table, with a question only about cells outside the tables.
+func (p *Plan) findFormBases(ctx context.Context, api repo.API, first importer.Bases) (out importer.Bases, _ error) {
+	head, err := api.Resolve(ctx, "HEAD")
+	if err != nil {
+		return out, err
+	}
+	out.All = first.All
+	out.Question, err = worktree.Returned{Path: p.path, Data: p.Data, Base: head}.AskAboutForm(ctx, api)
+	if out.Question == nil {
+		return out, err
+	}
+	out.Question.File, out.Older.Handout = p.Name, -1
+	out.Older.Commit, err = findLastUnchanged(ctx, api, repo.TrackedFilesTable, out.Question.Base)
+	return out, err
+}
+
+// findLastUnchanged returns the last commit before a table has first changed after the commit since. A
+// workbook has what its other sheets have got until then, which must not count as its edits.
+func findLastUnchanged(ctx context.Context, api repo.API, tableName, since string) (string, error) {
+	last := since
+	err := api.SearchLog(ctx, repo.LogRequest{Rev: "HEAD", Without: since, Table: tableName, Merged: true}, func(b repo.Block) error {
+		if len(b.Parents) > 0 {
+			last = b.Parents[0].String()
+		}
+		return nil
+	})
+	return last, err
 }

@@ -9,6 +9,8 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/internal/textfile"
 	"aergo/ops/importer"
 	"aergo/repo"
@@ -48,7 +50,7 @@ func isCopyName(name, original string) bool {
 }
 
 // tablesOf returns the tables of the tracked workbook name, the first at the front, and whether the upload
-// has all their sheets. It returns none unless both files are workbooks.
+// has all their sheets. It returns none unless both files are workbooks. It sets p.HasSheets.
 func (p *Plan) tablesOf(ctx context.Context, api repo.API, name string) (tables []Target, hasAll bool, err error) {
 	if !filename.IsWorkbook(name) || !filename.IsWorkbook(p.Name) {
 		return nil, false, nil
@@ -64,20 +66,43 @@ func (p *Plan) tablesOf(ctx context.Context, api repo.API, name string) (tables 
 	}
 
 	manifest, _ := form.Manifest(filename.Format(name)) // a workbook without a readable form has no known sheet
-	tables = []Target{{Table: journal.PresentName(ctx, api, tracked[name]), Reading: importer.ReadSettings{Sheet: manifest.MainSheet}}}
-	for _, s := range manifest.Tables {
-		reading := importer.ReadSettings{Sheet: s.Sheet, HeaderRow: s.HeaderRow}
-		if last, err := formats.LastLine(filename.Format(p.Name), s.Sheet, p.Data); err == nil && s.Below > 0 {
-			reading.LastRow = last - s.Below
+	main := workbook.TableSheet{Table: tracked[name], Sheet: manifest.MainSheet, Below: form.Below}
+	for _, s := range slices.Insert(manifest.Tables, 0, main) {
+		reading := importer.ReadSettings{Sheet: s.Sheet, HeaderRow: s.HeaderRow, Below: s.Below}
+		if s.Table != main.Table {
+			reading = p.endAboveFooter(reading)
 		}
 		tables = append(tables, Target{Table: journal.PresentName(ctx, api, s.Table), Reading: reading})
 	}
 
-	headings, _ := formats.Headings(filename.Format(p.Name), p.Data) // the preview reports a file that cannot be read
-	lacks := func(t Target) bool {
-		return !slices.ContainsFunc(headings, func(h formats.Heading) bool { return h.Sheet == t.Reading.Sheet })
+	sheets := sheetsOf(p.Name, p.Data)
+	p.HasSheets = p.FindsCopy && filename.Format(name) == filename.Format(p.Name) && p.hasSheets(sheets, sheetsOf(name, form.Workbook))
+	return tables, !slices.ContainsFunc(tables, func(t Target) bool { return !slices.Contains(sheets, t.Reading.Sheet) }), nil
+}
+
+// endAboveFooter returns r with the last row that leaves r.Below lines of the upload.
+func (p *Plan) endAboveFooter(r importer.ReadSettings) importer.ReadSettings {
+	if r.Below > 0 {
+		last, _ := formats.LastLine(filename.Format(p.Name), r.Sheet, p.Data) // the preview reports a file that cannot be read
+		r.LastRow, r.Below = max(last-r.Below, 0), 0
 	}
-	return tables, !slices.ContainsFunc(tables, lacks), nil
+	return r
+}
+
+// sheetsOf returns the names of a workbook's sheets, or none if it cannot be read.
+func sheetsOf(name string, data []byte) []string {
+	headings, _ := formats.Headings(filename.Format(name), data)
+	return lists.Map(headings, func(h formats.Heading) string { return h.Sheet })
+}
+
+// hasSheets reports whether the upload's own sheets include the tracked workbook's. Names such as Sheet1 or
+// Tabelle1 say nothing unless the file's name agrees too, since a supplier's list has them as well.
+func (p *Plan) hasSheets(own, tracked []string) bool {
+	isChosen := func(sheet string) bool {
+		return p.IsCopy || sheet != "Sheet" && strings.TrimRight(sheet, "123") == sheet
+	}
+	isLacking := func(sheet string) bool { return !slices.Contains(own, sheet) }
+	return slices.ContainsFunc(tracked, isChosen) && !slices.ContainsFunc(tracked, isLacking)
 }
 
 // maxHeadBytes is how much of a text file MayHold searches for the names of columns.

@@ -107,9 +107,12 @@ type Plan struct {
 	// Updates is the existing table to whose download Base refers, or empty. If a sheet of a tracked workbook
 	// becomes a new table, it is the workbook's first table.
 	Updates string
-	// IsCopy is set if the file's name or sheets are those of that table's working file. IsPlainCopy is set
-	// if its name is that of a download without the working file's layout; see [worktree.File].
+	// IsCopy is set if the file's name is that of that table's working file. IsPlainCopy is set if its name
+	// is that of a download without the working file's layout; see [worktree.File].
 	IsCopy, IsPlainCopy bool
+	// HasSheets is set if the file has the sheets of the tracked workbook. It may then be a copy from a
+	// clone's folder, of which there is no record.
+	HasSheets bool
 	// IsInPlace is set if the upload is identical to a file in the repository's own folder. That file is then
 	// staged, as by aergo add.
 	IsInPlace bool
@@ -187,8 +190,7 @@ func (p *Plan) planUpdate(ctx context.Context, api repo.API) (err error) {
 	isSameKind := filename.Format(p.Name) == filename.Format(p.path) || filename.IsWorkbook(p.Name) && filename.IsWorkbook(p.path)
 	p.IsCopy, p.IsPlainCopy = isSameKind && isCopyName(p.Name, p.path), isCopyName(p.Name, p.Table+".csv")
 	tables, hasAll, err := p.tablesOf(ctx, api, p.path)
-	p.IsCopy = p.IsCopy || hasAll && len(tables) > 1
-	if p.IsCopy && hasAll {
+	if hasAll && (p.IsCopy || len(tables) > 1 || p.HasSheets && cmp.Or(p.Reading.Sheet, tables[0].Reading.Sheet) == tables[0].Reading.Sheet) {
 		p.Tracked = tables
 	}
 	return err
