@@ -227,7 +227,7 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 	})
 	edits := rowEdits{table: name, check: func() error {
 		isUnsent := lists.Set(blobstore.ReadUnsent(v.in), func(u blobstore.Unsent) object.FileRef { return u.File })
-		return recordUnsent(ctx, v.in, name, columns.content, slices.DeleteFunc(copies, func(f File) bool { return !isUnsent[f.Ref()] }))
+		return recordUnsent(ctx, v.in, name, columns.storedContent, slices.DeleteFunc(copies, func(f File) bool { return !isUnsent[f.Ref()] }))
 	}}
 	if err == nil && req.Readers != "" {
 		edits.check, err = v.storeForReaders(ctx, name, copies, req.Readers)

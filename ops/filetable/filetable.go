@@ -78,7 +78,10 @@ func newSchema() *table.Schema {
 
 // fileColumns holds the names of the columns that describe a table's files. A name is empty if the table
 // lacks that column.
-type fileColumns struct{ content, mediaType, executable string }
+type fileColumns struct {
+	content, mediaType, executable string
+	storedContent                  string // the name under which rows store content, which a rename does not change
+}
 
 // findColumns returns the file columns of a schema. It fails with edit.ErrColumns if the table cannot store
 // files.
@@ -91,7 +94,7 @@ func findColumns(name string, s *table.Schema) (fileColumns, error) {
 		switch {
 		case slices.Contains(s.Key, c.Name):
 		case c.Type == value.TypeFile && (out.content == "" || c.Name == contentColumn):
-			out.content = c.Name
+			out.content, out.storedContent = c.Name, c.Field()
 		case c.Type == value.TypeText && c.Name == typeColumn:
 			out.mediaType = c.Name
 		case c.Type == value.TypeBool && c.Name == executableColumn:

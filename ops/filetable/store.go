@@ -50,7 +50,7 @@ func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at
 	if err != nil {
 		return nil, err
 	}
-	w := &contentWriter{repo: r, column: columns.content, keepsReaders: readerList == ""}
+	w := &contentWriter{repo: r, column: columns.storedContent, keepsReaders: readerList == ""}
 	if w.readers, err = governance.ResolveReaders(ctx, r, cmp.Or(readerList, governance.Everybody)); err != nil {
 		return nil, err
 	}
