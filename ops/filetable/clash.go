@@ -61,12 +61,13 @@ func parentFolders(path string) func(yield func(string) bool) {
 func (req *rowEdits) checkPathConflicts(cursor *state.Cursor) error {
 	removed := map[string]bool{}
 	for _, row := range req.rows {
-		if row.data == nil {
-			removed[string(row.tuple)] = true
+		if row.fields == nil {
+			removed[string(tupleOf(row.path))] = true
 		}
 	}
 	head := rowkey.TablePrefix(req.table)
-	isFile := func(tuple []byte) bool {
+	isFile := func(path string) bool {
+		tuple := tupleOf(path)
 		key := rowkey.RowFromEncoded(req.table, tuple)
 		return !removed[string(tuple)] && cursor.Seek(key) && bytes.Equal(cursor.Key(), key)
 	}
@@ -83,27 +84,22 @@ func (req *rowEdits) checkPathConflicts(cursor *state.Cursor) error {
 	var added PathConflictDetector
 	looked := map[string]bool{}
 	for _, row := range req.rows {
-		if row.data == nil || isFile(row.tuple) {
+		if row.fields == nil || isFile(row.path) {
 			continue
 		}
-		comps, err := rowkey.Decode(row.tuple)
-		if err != nil {
-			return err
+		if isFolder(row.path) {
+			return fmt.Errorf("%s is a folder: %w", row.path, ErrPathConflict)
 		}
-		path := comps[0].String()
-		if isFolder(path) {
-			return fmt.Errorf("%s is a folder: %w", path, ErrPathConflict)
-		}
-		for folder := range parentFolders(path) {
+		for folder := range parentFolders(row.path) {
 			if looked[folder] {
 				break
 			}
 			looked[folder] = true
-			if isFile(tupleOf(folder)) {
+			if isFile(folder) {
 				return fmt.Errorf("%s is a file: %w", folder, ErrPathConflict)
 			}
 		}
-		added.Add(path)
+		added.Add(row.path)
 	}
 	return errors.Join(added.Err(), cursor.Err())
 }

@@ -104,9 +104,8 @@ func PutFetching(
 			return fmt.Errorf("%s: %w", h.Path, err)
 		}
 		out.count(f)
-		row, err := columns.editFor(f)
-		edits.rows = append(edits.rows, row)
-		return err
+		edits.rows = append(edits.rows, columns.editFor(f))
+		return nil
 	})
 	if err == nil {
 		err = w.Flush()
@@ -119,7 +118,7 @@ func PutFetching(
 		err := eachFile(ctx, v.in, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
 			if !received[f.Path] {
 				removed = append(removed, f)
-				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
+				edits.rows = append(edits.rows, rowEdit{path: f.Path})
 			}
 			return nil
 		})
@@ -169,7 +168,7 @@ func (v Verbs) RemoveFiles(ctx context.Context, req Selection) (ChangeResult, er
 		err := eachNamed(ctx, v.in, ListRequest{Table: name, Path: p}, func(f File) error {
 			if !gone[f.Path] {
 				gone[f.Path] = true
-				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
+				edits.rows = append(edits.rows, rowEdit{path: f.Path})
 			}
 			return nil
 		})
@@ -238,11 +237,7 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 
 	for i := range copies {
 		out.count(&copies[i])
-		row, err := columns.editFor(&copies[i])
-		if err != nil {
-			return out, err
-		}
-		edits.rows = append(edits.rows, row)
+		edits.rows = append(edits.rows, columns.editFor(&copies[i]))
 	}
 	out.PendingSummary, err = editRows(ctx, v.in, "file cp", edits)
 	return out, err
