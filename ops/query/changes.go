@@ -270,10 +270,10 @@ func (h *history) listRows(
 
 	out := RowChange{Table: h.schemas.TableName(tableID)}
 	if h.withRows {
-		if out.Old.Schema, err = pastSchema(ctx, h.ledger, h.ledger.State(parent), tableID); err != nil {
+		if out.Old.Schema, err = pastSchemas(ctx, h.ledger, h.ledger.State(parent)).Shown(tableID); err != nil {
 			return err
 		}
-		if out.New.Schema, err = pastSchema(ctx, h.ledger, h.ledger.State(a.Block), tableID); err != nil {
+		if out.New.Schema, err = pastSchemas(ctx, h.ledger, h.ledger.State(a.Block)).Shown(tableID); err != nil {
 			return err
 		}
 	}

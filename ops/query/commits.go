@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"math"
@@ -97,19 +96,25 @@ func (v Service) CommitsOf(ctx context.Context, ids []object.Hash) ([]object.Has
 	if err != nil {
 		return nil, err
 	}
-	batches := map[object.Hash]branch.Batch{}
-	for _, id := range ids {
-		if batch, err := l.Batch(ctx, id); err == nil { // a partial clone may lack it
-			batches[id] = batch
-		}
-	}
 	heads, err := allHeads(ctx, v.repo)
 	if err != nil {
 		return nil, err
 	}
+	commits, err := commitsByBatch(ctx, l, ids, heads...)
+	return lists.Map(ids, func(id object.Hash) object.Hash { return commits[id] }), err
+}
 
+// commitsByBatch is like FindCommits, and gives the batches that it does not find their own hashes.
+func commitsByBatch(ctx context.Context, l *branch.Ledger, ids []object.Hash, heads ...branch.Block) (map[object.Hash]object.Hash, error) {
+	batches, commits := map[object.Hash]branch.Batch{}, map[object.Hash]object.Hash{}
+	for _, id := range ids {
+		commits[id] = id
+		if batch, err := l.Batch(ctx, id); err == nil { // a partial clone may lack it
+			batches[id] = batch
+		}
+	}
 	found, err := FindCommits(ctx, l, batches, heads...)
-	commits := lists.Map(ids, func(id object.Hash) object.Hash { return cmp.Or(found[id], id) })
+	maps.Copy(commits, found)
 	return commits, err
 }
 
@@ -124,17 +129,7 @@ func CommitsIn(ctx context.Context, r *plumbing.Repository, b *Block) (map[objec
 	if err != nil {
 		return nil, err
 	}
-	batches, commits := map[object.Hash]branch.Batch{}, map[object.Hash]object.Hash{}
-	for i := range b.Batches {
-		id := b.Batches[i].ID
-		commits[id] = id
-		if batch, err := l.Batch(ctx, id); err == nil { // a partial clone may lack it
-			batches[id] = batch
-		}
-	}
-	found, err := FindCommits(ctx, l, batches, head)
-	maps.Copy(commits, found)
-	return commits, err
+	return commitsByBatch(ctx, l, lists.Map(b.Batches, func(x Batch) object.Hash { return x.ID }), head)
 }
 
 // BlocksIn returns, for each of b.Batches, the block in which its author has committed it, or else b.

@@ -7,6 +7,7 @@ import (
 
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/largevalue"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
@@ -133,21 +134,5 @@ func rowDifferences(old, new []byte) (out []FieldDifference) {
 // FieldDifferences returns the fields that differ between two lists. Both are sorted by name, and so is the
 // result.
 func FieldDifferences(old, new []value.Field) []FieldDifference {
-	var out []FieldDifference
-	for len(old) > 0 || len(new) > 0 {
-		switch {
-		case len(new) == 0 || len(old) > 0 && old[0].Name < new[0].Name:
-			out = append(out, FieldDifference{Name: old[0].Name, Old: old[0].Enc})
-			old = old[1:]
-		case len(old) == 0 || new[0].Name < old[0].Name:
-			out = append(out, FieldDifference{Name: new[0].Name, New: new[0].Enc})
-			new = new[1:]
-		default:
-			if !bytes.Equal(old[0].Enc, new[0].Enc) {
-				out = append(out, FieldDifference{Name: old[0].Name, Old: old[0].Enc, New: new[0].Enc})
-			}
-			old, new = old[1:], new[1:]
-		}
-	}
-	return out
+	return rowDifferences(largevalue.AppendInputRow(nil, old), largevalue.AppendInputRow(nil, new))
 }

@@ -91,10 +91,7 @@ func (d *Distance) count(ctx context.Context, r *plumbing.Repository, ours, thei
 	if d.Behind, err = countCommitsBetween(ctx, r, ours, theirs); err != nil {
 		return err
 	}
-	if err := d.dropEmptyMerges(ctx, r.Loaded(), ours, theirs); !plumbing.IsLacking(err) {
-		return err
-	}
-	return nil
+	return plumbing.IgnoreLacking(d.dropEmptyMerges(ctx, r.Loaded(), ours, theirs))
 }
 
 func (d *Distance) dropEmptyMerges(ctx context.Context, l *branch.Ledger, ourID, theirID object.Hash) error {

@@ -48,10 +48,9 @@ func explainMissingRow(ctx context.Context, s Snapshot, tableID string, row []by
 // describeLedger returns the name of a link, with its address if it has one.
 func describeLedger(ctx context.Context, s Snapshot, name string) (string, error) {
 	row, _, err := s.Tree.Get(ctx, rowkey.RowFromEncoded(link.Table, rowkey.Append(nil, rowkey.Text(name))))
-	for _, f := range table.FieldList(row) {
-		if address, ok := value.AsText(f.Enc); ok && f.Name == "address" {
-			return fmt.Sprintf("%s, at %s", name, address), err
-		}
+	enc, _ := table.Lookup(row, "address")
+	if address, ok := value.AsText(enc); ok {
+		return fmt.Sprintf("%s, at %s", name, address), err
 	}
 	return name, err
 }

@@ -82,8 +82,7 @@ func (p *pickaxe) compare(ctx context.Context, b branch.Block) (names []string, 
 	}
 	sides := [2]side{{tree: l.State(parent), sign: -1}, {tree: l.State(b), sign: 1}}
 	for i := range sides {
-		sides[i].schemas = NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, sides[i].tree))
-		sides[i].schemas.parse = table.ParseRepairedSchema // a damaged schema stays in the history
+		sides[i].schemas = pastSchemas(ctx, l, sides[i].tree)
 	}
 
 	growth, redefined := map[string]int{}, []string(nil)

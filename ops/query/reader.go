@@ -218,7 +218,4 @@ func (c *RowCursor) Stored() []byte { return c.cursor.Value() }
 
 // Data returns the encoded fields of the row as the table's schema presents them, which may differ from the
 // stored form. They may refer to long values.
-func (c *RowCursor) Data() []byte { return c.Show(c.cursor.Value()) }
-
-// Show converts stored fields to the form in which the table's schema presents them.
-func (c *RowCursor) Show(stored []byte) []byte { return c.table.Schema.Show(stored) }
+func (c *RowCursor) Data() []byte { return c.table.Schema.Show(c.cursor.Value()) }

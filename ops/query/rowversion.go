@@ -47,7 +47,7 @@ func (q *Reader) DiffTable(ctx context.Context, id, from, to string, fn func(key
 		if err != nil {
 			return err
 		}
-		if schemas[i], err = pastSchema(ctx, s.Ledger, s.Tree, id); err != nil {
+		if schemas[i], err = pastSchemas(ctx, s.Ledger, s.Tree).Shown(id); err != nil {
 			return err
 		}
 		trees[i] = s.Tree
@@ -66,10 +66,10 @@ func (q *Reader) DiffTable(ctx context.Context, id, from, to string, fn func(key
 	})
 }
 
-// pastSchema returns a table's schema in a state. A damaged schema stays in the history after its repair, so
-// it is no error here.
-func pastSchema(ctx context.Context, l *branch.Ledger, tree state.Tree, id string) (*table.Schema, error) {
+// pastSchemas returns the schemas of a state. A damaged schema stays in the history after its repair, so it
+// is no error here.
+func pastSchemas(ctx context.Context, l *branch.Ledger, tree state.Tree) *Schemas {
 	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, tree))
 	schemas.parse = table.ParseRepairedSchema
-	return schemas.Shown(id)
+	return schemas
 }

@@ -2,6 +2,7 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -79,9 +80,11 @@ func (v Service) Statements(ctx context.Context, from, to string) (all []Recorde
 	}
 	pending := branch.NewPendingBatch(b)
 	if to == "" {
-		if pending, err = readPending(ctx, v.repo, b); err != nil {
+		checkout, err := v.repo.CheckoutState(ctx)
+		if err != nil {
 			return nil, err
 		}
+		pending = cmp.Or(checkout.Pending, pending)
 	}
 
 	for _, chunk := range slices.Concat(chunks, pending.Closed) {
@@ -94,16 +97,6 @@ func (v Service) Statements(ctx context.Context, from, to string) (all []Recorde
 		}
 	}
 	return appendStatements(all, pending.Open.Encode())
-}
-
-// readPending returns the uncommitted transactions of the checked-out branch. A tag has none.
-func readPending(ctx context.Context, r *plumbing.Repository, head branch.Block) (*branch.PendingBatch, error) {
-	b, err := r.CurrentBranch(ctx)
-	if err != nil {
-		return branch.NewPendingBatch(head), plumbing.Ignore(err, plumbing.ErrDetached)
-	}
-	pool, err := r.LoadPending(ctx, b)
-	return plumbing.PendingOrNew(pool, head), err
 }
 
 func appendStatements(all []RecordedStatement, chunk []byte) ([]RecordedStatement, error) {
