@@ -2,6 +2,7 @@ package repo
 
 import (
 	"aergo/branch"
+	"aergo/ops/plumbing"
 	"aergo/ops/rewrite"
 )
 
@@ -29,7 +30,7 @@ type (
 
 var (
 	// ErrPublished means that a change would drop a block that others rely on.
-	ErrPublished = rewrite.ErrPublished
+	ErrPublished = plumbing.ErrPublished
 	// ErrShared means that a block or transaction also holds work that the caller did not ask to undo.
 	ErrShared = rewrite.ErrShared
 	// ErrStale says that pending transactions do not apply to the branch as it is now.

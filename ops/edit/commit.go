@@ -144,6 +144,13 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 		return CommitResult{}, err
 	}
 
+	out := on.MoveTo(c, block, batch)
+	out.Transactions = plumbing.CountChanges(ctx, branch.Chain{Objects: c.Writer}, batch)(0, batch.Count)
+	return out, nil
+}
+
+// MoveTo moves the branch, as part of c, to a block whose last batch has the pool, and empties the pool.
+func (on Current) MoveTo(c *plumbing.Change, block branch.Block, batch branch.Batch) CommitResult {
 	moved := on.Branch
 	moved.Head = block.ID
 	c.SetBranch(on.Branch, moved)
@@ -151,9 +158,7 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 		sealed := &journal.Commit{Batch: batch.ID, Block: block.ID}
 		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: sealed})
 	}
-	out := CommittedAs(moved.Name, block, batch)
-	out.Transactions = plumbing.CountChanges(ctx, branch.Chain{Objects: c.Writer}, batch)(0, batch.Count)
-	return out, nil
+	return CommittedAs(moved.Name, block, batch)
 }
 
 // CommitPending signs on.Pending as one batch, and makes a block with it on top of on.Head. It moves no ref.

@@ -87,7 +87,6 @@ func (ch *schemaChanger) rekey() (*rowMoves, error) {
 	ch.next.Key = slices.Clone(ch.req.Key)
 	switch {
 	case rows == 0, len(old) == 0 && !isField && components == len(ch.req.Key):
-		ch.next = ch.next.Copy()
 		return nil, nil // no row moves; the key only gets column names
 	case len(old) == 0 && components == 1:
 		old = []string{"key"}

@@ -173,8 +173,8 @@ func (s *Script) Schema(tableName string) (*table.Schema, error) {
 	return a.normalizer.schemas.Named(tableName)
 }
 
-// Schemas returns the current schemas, which also map between the tables' names and IDs. Find, Row and
-// DropTable expect a table's ID rather than its name.
+// Schemas returns the current schemas, which also map between the tables' names and IDs. Find and Row
+// expect a table's ID rather than its name.
 func (s *Script) Schemas() (*query.Schemas, error) {
 	a, err := s.author()
 	if err != nil {
@@ -248,17 +248,6 @@ func (s *Script) applySchemaStep(req schemaStep) (lost []string, err error) {
 	t.author = nil
 	t.schemas = append(t.schemas, req)
 	return out.Lost, err
-}
-
-// DropTable drops a table that no other table refers to. deleteRows has to delete all its rows.
-func (s *Script) DropTable(tableName string, deleteRows func() error) error {
-	// Mark the table as dropped before deleting its rows. Merges recognize the deletions that belong to a
-	// drop because they follow this mark in the same batch.
-	mark := value.Field{Name: table.DroppedField, Enc: value.AppendBool(nil, true)}
-	if err := s.Write([]table.Spec{{Code: table.Define, Table: tableName, Fields: []value.Field{mark}}}); err != nil {
-		return err
-	}
-	return deleteRows()
 }
 
 // begin starts a level, whose writes a draft can roll back.

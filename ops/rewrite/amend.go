@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"aergo/branch"
-	"aergo/branch/journal"
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/edit"
@@ -177,14 +176,7 @@ func amendKeepingBatches(
 		return edit.CommitResult{}, err
 	}
 
-	moved := on.Branch
-	moved.Head = res.Block.ID
-	c.SetBranch(on.Branch, moved)
-	out := edit.CommittedAs(moved.Name, res.Block, batches[len(batches)-1])
+	out := on.MoveTo(c, res.Block, batches[len(batches)-1])
 	out.Transactions = res.Applied
-	if on.Pool.Pending != nil {
-		sealed := &journal.Commit{Batch: out.Batch, Block: out.Block}
-		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: sealed})
-	}
 	return out, nil
 }

@@ -19,8 +19,7 @@ import (
 )
 
 var (
-	// ErrPublished means that a change would drop a block that others rely on.
-	ErrPublished = plumbing.ErrPublished
+
 	// ErrShared means that a block or transaction also holds work that the caller did not ask to undo.
 	ErrShared = problem.New("repo.shared", "other work would be affected")
 	// ErrNotBehind means that a block is not on a branch's own chain.

@@ -111,11 +111,7 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 	if req.Key == "" {
 		return tableFilter(req.Table), nil
 	}
-	_, components, err := query.ParseKeyAt(ctx, s, req.Table, req.Key)
-	if err != nil {
-		return nil, err
-	}
-	k, err := rowkey.Row(req.Table, components...)
+	k, _, err := query.ParseKeyAt(ctx, s, req.Table, req.Key)
 	if err != nil {
 		return nil, err
 	}

@@ -90,10 +90,7 @@ func readRevertLog(ctx context.Context, l *branch.Ledger, head branch.Block, ori
 			err = removeReached(ctx, l, b, listed, unreached)
 		}
 	}
-	if plumbing.IsLacking(err) {
-		return log, nil
-	}
-	return log, err
+	return log, plumbing.IgnoreLacking(err)
 }
 
 // revertsOfBlock returns the transactions that a block lists, and the reverts among them.

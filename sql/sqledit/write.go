@@ -50,19 +50,23 @@ func (w *Workspace) DropTable(ctx context.Context, name, id string) (count uint6
 	if err != nil {
 		return 0, err
 	}
-	err = w.Script.DropTable(id, func() error {
-		rows := stored.Rows(ctx)
-		for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
-			key, err := rowkey.Decode(slices.Clone(rows.Tuple()))
-			if err != nil {
-				return err
-			}
-			if err := w.Write(table.Spec{Code: table.Del, Table: id, Key: key}); err != nil {
-				return err
-			}
-			count++
+
+	// Merges recognize the deletions that belong to a drop because they follow this mark in the same batch.
+	mark := value.Field{Name: table.DroppedField, Enc: value.AppendBool(nil, true)}
+	if err := w.Script.Write([]table.Spec{{Code: table.Define, Table: id, Fields: []value.Field{mark}}}); err != nil {
+		return 0, err
+	}
+
+	rows := stored.Rows(ctx)
+	for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
+		key, err := rowkey.Decode(slices.Clone(rows.Tuple()))
+		if err != nil {
+			return count, err
 		}
-		return rows.Err()
-	})
-	return count, err
+		if err := w.Write(table.Spec{Code: table.Del, Table: id, Key: key}); err != nil {
+			return count, err
+		}
+		count++
+	}
+	return count, rows.Err()
 }

@@ -62,7 +62,7 @@ func TestResetOfPushedCommitNeedsForce(t *testing.T) {
 	r := w.Clone("up", "clone", "ada")
 
 	back := rewrite.ResetRequest{To: "HEAD^", Hard: true}
-	if _, err := r.Reset(ctx, back); !errors.Is(err, rewrite.ErrPublished) {
+	if _, err := r.Reset(ctx, back); !errors.Is(err, repo.ErrPublished) {
 		t.Errorf("reset: %v", err)
 	}
 	repotest.WantField(t, r, "a", "n", "2")
