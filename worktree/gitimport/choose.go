@@ -110,7 +110,7 @@ func (im *importer) chooseFiles(w selection, h *history, newest *commit) error {
 			return hint.With(fmt.Errorf("%s: %w: no commit contains this file", f.path, ErrNoData),
 				"give FILE as a path from the top of the git repository; git ls-files lists the paths")
 		}
-		f.encoding = im.encoding
+		f.encoding = im.req.Encoding
 		switch err := im.findKey(f, last); {
 		case err == nil:
 			im.files, newest.files = append(im.files, f), append(newest.files, f.location)
@@ -135,7 +135,7 @@ func (im *importer) chooseFiles(w selection, h *history, newest *commit) error {
 		if left := im.result.LeftOut; fault == nil && len(left) > 0 {
 			fault = fmt.Errorf("%s: %s", left[0].File, left[0].Reason)
 		}
-		return errors.Join(fmt.Errorf("%s: %w", im.from, ErrNoData), fault)
+		return errors.Join(fmt.Errorf("%s: %w", im.req.Folder, ErrNoData), fault)
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/lists"
 	rowchange "aergo/ops/importer/change"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -42,12 +43,12 @@ type export struct {
 }
 
 // handOverFiles leaves the imported files to git, and finds their exports.
-func (im *importer) handOverFiles(repository string, home ref.Name) error {
-	if repository == "" || !im.hasImported {
+func (im *importer) handOverFiles(home ref.Name) error {
+	if im.req.Repository == "" || !im.hasImported {
 		return nil
 	}
 	files := lists.Map(im.files, func(f *dataFile) gitfiles.File { return gitfiles.File{Path: f.path, Table: f.table} })
-	return worktree.With(im.api, repository, "aergo import-git", func(tree *worktree.Tree) error {
+	return worktree.With(im.api, im.req.Repository, "aergo import-git", func(tree *worktree.Tree) error {
 		done, err := tree.Git().HandOver(im.ctx, files, im.refs[home].head)
 		for _, f := range files {
 			if done[f].WasWorkingFile {
@@ -78,7 +79,7 @@ func (im *importer) mergeOnce(m move) (done repo.MergeResult, err error) {
 		if err != nil {
 			return done, fmt.Errorf("%s: %w", x.Path, err)
 		}
-		if trip.doubt != "" && !im.keepsBoth {
+		if trip.doubt != "" && !im.req.KeepsBoth {
 			return done, hint.With(fmt.Errorf("%s: %s, so it may count twice%.0w", x.Path, trip.doubt, repo.ErrConflict),
 				"if git's file has that change, take it back here and commit; then run aergo import-git with --keep-both")
 		}
@@ -101,7 +102,7 @@ func (im *importer) mergeOnce(m move) (done repo.MergeResult, err error) {
 		im.note("%s: changes that were made here have come back through git, and count once", x.Path)
 	}
 	for _, f := range im.files {
-		if im.keepsBoth || f.isPlain || isExplained[f.table] {
+		if im.req.KeepsBoth || f.isPlain || isExplained[f.table] {
 			continue
 		}
 		if err := im.checkNoExport(m, gitfiles.File{Path: f.path, Table: f.table}); err != nil {
@@ -113,11 +114,11 @@ func (im *importer) mergeOnce(m move) (done repo.MergeResult, err error) {
 }
 
 // forgetDoubted forgets the exports that the user has decided about, or every later import would ask again.
-func (im *importer) forgetDoubted(repository string) error {
+func (im *importer) forgetDoubted() error {
 	if im.doubted == nil {
 		return nil
 	}
-	return worktree.With(im.api, repository, "aergo import-git", func(tree *worktree.Tree) error {
+	return worktree.With(im.api, im.req.Repository, "aergo import-git", func(tree *worktree.Tree) error {
 		return tree.Git().ForgetExports(im.ctx, im.doubted)
 	})
 }
@@ -347,10 +348,7 @@ func (r *roundTrip) diff(from object.Hash, to string) (all []repo.Difference, _ 
 		}
 		return nil
 	})
-	if errors.Is(err, repo.ErrNoTable) {
-		return nil, nil
-	}
-	return all, err
+	return all, plumbing.Ignore(err, repo.ErrNoTable)
 }
 
 // takeBackRow deletes an exported row that git has added with the same cells.

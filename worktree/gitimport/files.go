@@ -14,6 +14,7 @@ import (
 	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/internal/lists"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -33,7 +34,7 @@ const hintEncoding = "repeat the command with the encoding of the revisions that
 // lacksEncoding reports whether a revision is refused for want of a stated encoding. That ends the run, since
 // a skipped revision cannot be imported later.
 func (im *importer) lacksEncoding(err error) bool {
-	return im.encoding == "" && errors.Is(err, format.ErrEncoding)
+	return im.req.Encoding == "" && errors.Is(err, format.ErrEncoding)
 }
 
 // updateFile makes the table of file i match its revision in c. A revision that cannot be read is recorded
@@ -203,7 +204,7 @@ func (im *importer) addAs(f *dataFile, v worktree.Version, req worktree.Request)
 		}
 		schema, _ := im.api.Schema(im.ctx, f.table, "") // a new table has none
 		hadOnlyRows := v.Was == "" && schema != nil && len(schema.Key) > 0
-		if im.sharing.Share == "" && !hadOnlyRows {
+		if im.req.Sharing.Share == "" && !hadOnlyRows {
 			return hint.With(err, "repeat the command with --share sheets to import only its table, or with --share workbook")
 		}
 		if err := im.untrack([]string{v.Was}, ""); err != nil {
@@ -240,7 +241,7 @@ func (im *importer) importRows(f *dataFile, v worktree.Version, with repo.Import
 		req := r.Request()
 		req.Table, req.AddColumns, req.DeleteMissing, req.MaxRemoved = f.table, true, true, new(100)
 		req.Key, req.IsKeyGuessed, req.DryRun = with.Key, with.IsKeyGuessed, with.DryRun
-		req.RefusesHidden = !im.sharing.TakesHidden && im.sharing.Share != worktree.ShareWorkbook
+		req.RefusesHidden = !im.req.Sharing.TakesHidden && im.req.Sharing.Share != worktree.ShareWorkbook
 		done, err := im.api.Import(im.ctx, bytes.NewReader(v.Data), req)
 		if r.Sheet == "" || !errors.Is(err, format.ErrSheet) {
 			return done, err
@@ -270,11 +271,8 @@ func (im *importer) clearTable(name string) error {
 		all = append(all, []table.Spec{{Code: table.Del, Table: name, Key: key}})
 		return err
 	})
-	if errors.Is(err, repo.ErrNoTable) {
-		return nil
-	}
 	if err != nil || len(all) == 0 {
-		return err
+		return plumbing.Ignore(err, repo.ErrNoTable)
 	}
 	_, err = im.api.Apply(im.ctx, "import-git", all)
 	return err

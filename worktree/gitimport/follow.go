@@ -98,17 +98,11 @@ func (im *importer) hasCopy(head object.Hash, b block) (has bool, _ error) {
 // followRewrite joins git's rewritten history, which ends at c, with the one that was imported. Like git
 // merge -s ours, the result has only the new history's data. Others can pull it, since no commit is dropped.
 func (im *importer) followRewrite(p gitRef, c *commit, last repo.Block) (object.Hash, error) {
-	committed, err := im.git.committed(c.id)
-	if err != nil {
-		return object.Hash{}, err
-	}
-	joined := &commit{id: c.id, files: c.files, committed: committed, message: "Follow the rewritten history of " + string(p.name) + " in git"}
 	all := make([]int, len(im.files))
 	for i := range all {
 		all[i] = i
 	}
-	im.branchOf[c.id] = p.name
-	made, err := im.repeat(joined, im.blocks[c.id].id, []object.Hash{last.ID}, all)
+	made, err := im.repeatAgain(c, p.name, "Follow the rewritten history of "+string(p.name)+" in git", []object.Hash{last.ID}, all)
 	if err != nil {
 		return made, err
 	}

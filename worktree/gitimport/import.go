@@ -21,7 +21,7 @@ import (
 // importer holds the state of one run.
 type importer struct {
 	ctx    context.Context
-	from   string // the git repository, as the user named it
+	req    Request
 	git    *source
 	api    repo.API
 	replay *worktree.Replay
@@ -40,11 +40,9 @@ type importer struct {
 	checkedOut ref.Name
 	hasMade    bool // the run has made a block
 
-	exports   []export
-	keepsBoth bool             // see Request
-	encoding  string           // see Request
-	sharing   worktree.Sharing // see Request
-	doubted   []gitfiles.File  // whose exports keepsBoth has decided about
+	exports []export
+
+	doubted []gitfiles.File // whose exports KeepsBoth has decided about
 }
 
 // block is the block that has the data of a git commit.
@@ -77,7 +75,7 @@ func Import(ctx context.Context, api repo.API, req Request) (_ *Result, err erro
 	defer func() { err = errors.Join(err, replay.Close()) }()
 
 	im := &importer{
-		ctx: ctx, from: req.Folder, api: api, git: git, replay: replay, checkedOut: cmp.Or(st.Branch, st.Tag),
+		ctx: ctx, req: req, api: api, git: git, replay: replay, checkedOut: cmp.Or(st.Branch, st.Tag),
 		result: Result{Skipped: []Skip{}, LeftOut: []SkippedFile{}, Notes: []string{}, Moved: []string{}, Shallow: git.shallow},
 		refs:   map[ref.Name]ledgerRef{}, blocks: map[string]block{"": {id: root.ID}}, work: map[object.Hash]ref.Name{},
 	}
@@ -87,18 +85,19 @@ func Import(ctx context.Context, api repo.API, req Request) (_ *Result, err erro
 	if err := im.checkContinues(st); err != nil {
 		return nil, err
 	}
-	return &im.result, im.run(req, im.homeOf(st))
+	return &im.result, im.run(im.homeOf(st))
 }
 
-func (im *importer) run(req Request, home ref.Name) error {
+func (im *importer) run(home ref.Name) error {
+	req := im.req
 	if _, err := format.CodingOf(nil, req.Encoding); err != nil {
 		return hint.With(err, hintEncoding)
 	}
 	if err := req.Sharing.Share.Check(); err != nil {
 		return err
 	}
-	im.keepsBoth, im.encoding, im.sharing = req.KeepsBoth, req.Encoding, req.Sharing
-	if im.sharing.Share == worktree.ShareWorkbook {
+
+	if im.req.Sharing.Share == worktree.ShareWorkbook {
 		im.replay.ShareWorkbooks()
 	}
 	im.isSelection = im.isSelection || !im.hasImported && len(req.Files) > 0
@@ -121,11 +120,11 @@ func (im *importer) run(req Request, home ref.Name) error {
 		return err
 	}
 
-	if err := im.handOverFiles(req.Repository, home); err != nil {
+	if err := im.handOverFiles(home); err != nil {
 		return err
 	}
 
-	if err = im.importCommits(h.commits, req.Progress); err == nil {
+	if err = im.importCommits(h.commits); err == nil {
 		err = im.catchUp(h)
 	}
 	if err == nil {
@@ -135,7 +134,7 @@ func (im *importer) run(req Request, home ref.Name) error {
 		_, _ = im.api.Checkout(context.WithoutCancel(im.ctx), home) // the first error is the useful one
 		return err
 	}
-	if err := im.forgetDoubted(req.Repository); err != nil {
+	if err := im.forgetDoubted(); err != nil {
 		return err
 	}
 	return im.report(h, refs)
@@ -165,13 +164,13 @@ func (im *importer) leaveEmptyBranch(home, main ref.Name) (ref.Name, error) {
 	return main, nil
 }
 
-func (im *importer) importCommits(commits []*commit, progress func(done, total int)) error {
+func (im *importer) importCommits(commits []*commit) error {
 	for i, c := range commits {
 		if err := im.importCommit(c); err != nil {
 			return fmt.Errorf("git commit %.8s: %w", c.id, err)
 		}
-		if progress != nil {
-			progress(i+1, len(commits))
+		if im.req.Progress != nil {
+			im.req.Progress(i+1, len(commits))
 		}
 	}
 	return nil
@@ -186,18 +185,23 @@ func (im *importer) catchUp(h *history) error {
 	if len(missed) == 0 {
 		return nil
 	}
-	committed, err := im.git.committed(c.id)
-	if err != nil {
-		return err
-	}
-	im.branchOf[c.id] = p.name
-	late := &commit{id: c.id, files: c.files, committed: committed, message: "Import further files of " + string(p.name) + " from git"}
 	before := im.blocks[c.id].id
-	made, err := im.repeat(late, before, nil, missed)
+	made, err := im.repeatAgain(c, p.name, "Import further files of "+string(p.name)+" from git", nil, missed)
 	if made != before {
 		im.blocks[c.id], c.isCaughtUp = block{id: made, commit: c.id}, true
 	}
 	return err
+}
+
+// repeatAgain is like repeat, and gives an imported commit a further block with another message.
+func (im *importer) repeatAgain(c *commit, on ref.Name, message string, others []object.Hash, changed []int) (object.Hash, error) {
+	head := im.blocks[c.id].id
+	committed, err := im.git.committed(c.id)
+	if err != nil {
+		return head, err
+	}
+	im.branchOf[c.id] = on
+	return im.repeat(&commit{id: c.id, files: c.files, committed: committed, message: message}, head, others, changed)
 }
 
 // importCommit imports a git commit's changes to data files. Depending on the commit, it makes an aergo

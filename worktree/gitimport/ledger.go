@@ -236,7 +236,7 @@ func (im *importer) checkContinues(st repo.Status) error {
 	case im.hasImported && len(im.blocks) == 1 && im.git.shallow:
 		return errShallow
 	case im.hasImported && len(im.blocks) == 1:
-		return fmt.Errorf("%w, and %s has none of the commits that were imported", ErrNotEmpty, im.from)
+		return fmt.Errorf("%w, and %s has none of the commits that were imported", ErrNotEmpty, im.req.Folder)
 	}
 	return nil
 }

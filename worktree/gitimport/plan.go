@@ -148,7 +148,7 @@ func (im *importer) followTable(path, tableName string, at object.Hash) error {
 		return err
 	}
 	f := &dataFile{location: location{path: path}, table: tableName, key: schema.Copy().Key, wasRead: true, isFollowed: true}
-	f.isPlain, f.encoding = linetable.Is(schema), im.encoding
+	f.isPlain, f.encoding = linetable.Is(schema), im.req.Encoding
 	im.files = append(im.files, f)
 	return nil
 }

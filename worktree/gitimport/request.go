@@ -73,7 +73,7 @@ type Unfetched struct {
 
 // IsCurrent reports whether the ledger has the newest revisions of the files that it follows or awaits.
 func (r *Result) IsCurrent() bool {
-	return len(r.Unfetched) == 0 && !slices.ContainsFunc(r.Skipped, func(s Skip) bool { return s.Newest })
+	return len(r.Unfetched) == 0 && r.CheckCurrent() == nil
 }
 
 // ErrOutdated says that a table lacks the rows of its file's newest revision.
