@@ -7,7 +7,7 @@ package pgjson
 
 import (
 	"cmp"
-	"fmt"
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
 
@@ -144,18 +144,8 @@ func (n *Node) AppendIndented(dst []byte, indent string, limit int) []byte {
 
 // AppendString appends a text in quotes.
 func AppendString(dst []byte, text string) []byte {
-	dst = append(dst, '"')
-	for i := range len(text) {
-		switch c := text[i]; {
-		case c >= ' ' && c != '"' && c != '\\':
-			dst = append(dst, c)
-		case strings.IndexByte(escaped, c) >= 0:
-			dst = append(dst, '\\', escapes[strings.IndexByte(escaped, c)])
-		default:
-			dst = fmt.Appendf(dst, `\u%04x`, c)
-		}
-	}
-	return append(dst, '"')
+	dst, _ = jsontext.AppendQuote(dst, text) // texts are valid UTF-8
+	return dst
 }
 
 // Compare orders normalized trees.

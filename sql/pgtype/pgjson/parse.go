@@ -1,10 +1,11 @@
 package pgjson
 
 import (
+	"bytes"
+	"encoding/json/jsontext"
 	"strconv"
 	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
+	"sync"
 
 	"aergo/sql/pgparse"
 )
@@ -14,10 +15,6 @@ const (
 	MaxDepth = 1000
 	// MaxBytes bounds the memory of a tree.
 	MaxBytes = 64 << 20
-
-	// A backslash followed by escapes[i] denotes the character escaped[i].
-	escapes = `"\bfnrt/`
-	escaped = "\"\\\b\f\n\r\t/"
 )
 
 type mode uint8
@@ -29,11 +26,15 @@ const (
 )
 
 type parser struct {
-	text  string
-	at    int
-	mode  mode
-	bytes int // the size of the tree so far
+	in     jsontext.Decoder
+	buffer bytes.Buffer // a copy of text, which the decoder reads in place
+	text   string
+	mode   mode
+	bytes  int // the size of the tree so far
 }
+
+// parsers spares a small value the cost of a new decoder.
+var parsers = sync.Pool{New: func() any { return new(parser) }}
 
 // Check panics unless a text is JSON.
 func Check(text string) { parse(text, checking) }
@@ -45,10 +46,16 @@ func ParseVerbatim(text string) *Node { return parse(text, verbatim) }
 func Parse(text string) *Node { return parse(text, normalizing) }
 
 func parse(text string, m mode) *Node {
-	p := parser{text: text, mode: m}
+	p := parsers.Get().(*parser)
+	defer parsers.Put(p)
+	p.text, p.mode, p.bytes = text, m, 0
+	p.buffer.Reset()
+	p.buffer.WriteString(text)
+	// A check accepts half a surrogate pair, as the input of Postgres' type json does.
+	p.in.Reset(&p.buffer, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(m == checking))
+
 	n := p.value(0)
-	p.skipSpace()
-	if p.at < len(text) {
+	if strings.TrimLeft(text[p.in.InputOffset():], " \t\n\r") != "" {
 		panic(p.invalid())
 	}
 	return n
@@ -65,85 +72,64 @@ func CheckLimits(depth, bytes int) {
 }
 
 func (p *parser) invalid() error {
+	at := int(p.in.InputOffset())
 	return pgparse.Errorf(pgparse.CodeInvalidText, "invalid input syntax for type json").
-		WithHint("check the JSON near " + strconv.Quote(p.text[max(p.at-20, 0):min(p.at+20, len(p.text))]))
+		WithHint("check the JSON near " + strconv.Quote(p.text[max(at-20, 0):min(at+20, len(p.text))]))
 }
 
-// skip consumes the next character if it is in oneOf, and reports whether it did.
-func (p *parser) skip(oneOf string) bool {
-	if p.at == len(p.text) || strings.IndexByte(oneOf, p.text[p.at]) < 0 {
-		return false
+// next reads a token, and returns it with its offset.
+func (p *parser) next() (_ jsontext.Token, start int) {
+	for start = int(p.in.InputOffset()); start < len(p.text) && isSeparator(p.text[start]); {
+		start++
 	}
-	p.at++
-	return true
-}
-
-func (p *parser) skipAll(oneOf string) bool {
-	start := p.at
-	for p.skip(oneOf) {
-	}
-	return p.at > start
-}
-
-func (p *parser) skipSpace() { p.skipAll(" \t\n\r") }
-
-func (p *parser) skipToken(token string) bool {
-	p.skipSpace()
-	return p.skip(token)
-}
-
-func (p *parser) require(ok bool) {
-	if !ok {
+	token, err := p.in.ReadToken()
+	if err != nil {
 		panic(p.invalid())
 	}
+	return token, start
 }
+
+func isSeparator(c byte) bool { return c <= ' ' || c == ',' || c == ':' }
 
 func (p *parser) value(depth int) *Node {
 	CheckLimits(depth, p.bytes)
-	p.skipSpace()
-	start := p.at
-
+	token, start := p.next()
 	var n Node
-	switch {
-	case p.skip(`"`):
-		n = Node{Kind: String, Text: p.quoted()}
-	case p.skip("["):
-		n = p.container(Array, "]", depth)
-	case p.skip("{"):
-		n = p.container(Object, "}", depth)
-	case p.skipAll("aeflnrstu"):
-		if word := p.text[start:p.at]; word != "null" {
-			p.require(word == "true" || word == "false")
-			n = Node{Kind: Bool, Text: word}
+	switch written := p.text[start:p.in.InputOffset()]; token.Kind() {
+	case '"':
+		n = Node{Kind: String, Text: p.unquote(token, start)}
+	case '[':
+		n = p.container(Array, ']', depth)
+	case '{':
+		n = p.container(Object, '}', depth)
+	case 't', 'f':
+		n = Node{Kind: Bool, Text: written}
+	case '0':
+		n = Node{Kind: Number, Text: written}
+		if p.mode == normalizing {
+			n.Text = n.Numeric().String()
 		}
-	default:
-		n = p.number()
 	}
-
 	if p.mode == checking {
 		return nil
 	}
+
 	node := n
 	p.bytes += 96 + len(n.Text)
 	if p.mode == verbatim {
-		node.Raw = p.text[start:p.at]
+		node.Raw = p.text[start:p.in.InputOffset()]
 	} else if n.Kind == Object {
 		return NewObject(n.Keys, n.Items)
 	}
 	return &node
 }
 
-func (p *parser) container(kind Kind, closing string, depth int) Node {
+func (p *parser) container(kind Kind, closing jsontext.Kind, depth int) Node {
 	n := Node{Kind: kind}
-	if p.skipToken(closing) {
-		return n
-	}
-	for more := true; more; more = p.skipToken(",") {
+	for p.in.PeekKind() != closing {
 		var key string
 		if kind == Object {
-			p.require(p.skipToken(`"`))
-			key = p.quoted()
-			p.require(p.skipToken(":"))
+			key = p.unquote(p.next())
 		}
 		item := p.value(depth + 1)
 		if item == nil {
@@ -154,69 +140,19 @@ func (p *parser) container(kind Kind, closing string, depth int) Node {
 			n.Keys = append(n.Keys, key)
 		}
 	}
-	p.require(p.skipToken(closing))
+	p.next()
 	return n
 }
 
-func (p *parser) number() Node {
-	const digits = "0123456789"
-	start := p.at
-	p.skip("-")
-	p.require(p.skip("0") || p.skipAll(digits))
-	if p.skip(".") {
-		p.require(p.skipAll(digits))
+// unquote returns the text of the string that has just been read.
+func (p *parser) unquote(token jsontext.Token, start int) string {
+	text := p.text[start+1 : p.in.InputOffset()-1]
+	if p.mode == checking || !strings.Contains(text, `\`) {
+		return text
 	}
-	if p.skip("eE") {
-		p.skip("+-")
-		p.require(p.skipAll(digits))
-	}
-
-	n := Node{Kind: Number, Text: p.text[start:p.at]}
-	if p.mode == normalizing {
-		n.Text = n.Numeric().String()
-	}
-	return n
-}
-
-// quoted reads a string after its opening quote.
-func (p *parser) quoted() string {
-	var decoded []byte
-	for start := p.at; ; {
-		p.require(p.at < len(p.text) && p.text[p.at] >= ' ')
-		p.at++
-		switch p.text[p.at-1] {
-		case '"':
-			return string(decoded) + p.text[start:p.at-1]
-		case '\\':
-			decoded = append(decoded, p.text[start:p.at-1]...)
-			decoded = utf8.AppendRune(decoded, p.escape())
-			start = p.at
-		}
-	}
-}
-
-func (p *parser) escape() rune {
-	if p.skip(escapes) {
-		return rune(escaped[strings.IndexByte(escapes, p.text[p.at-1])])
-	}
-
-	r := p.codeUnit()
-	switch {
-	case p.mode == checking:
-	case r == 0:
+	text = token.String()
+	if strings.Contains(text, "\x00") {
 		panic(pgparse.Errorf("22P05", `unsupported Unicode escape sequence: \u0000 cannot be converted to text`))
-	case utf16.IsSurrogate(r):
-		p.require(p.skip(`\`))
-		r = utf16.DecodeRune(r, p.codeUnit())
-		p.require(r != utf8.RuneError)
 	}
-	return r
-}
-
-func (p *parser) codeUnit() rune {
-	p.require(p.skip("u") && p.at+4 <= len(p.text))
-	unit, err := strconv.ParseUint(p.text[p.at:p.at+4], 16, 16)
-	p.require(err == nil)
-	p.at += 4
-	return rune(unit)
+	return text
 }
