@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -50,10 +51,9 @@ func (l *indexLevel) UnmarshalJSON(data []byte) error {
 
 // count returns the length of a range.
 func (l *indexLevel) count() int64 {
-	return max(-floorDivide(sign(l.step)*(l.start-l.stop), sign(l.step)*l.step), 0)
+	sign := int64(cmp.Compare(l.step, 0))
+	return max(-floorDivide(sign*(l.start-l.stop), sign*l.step), 0)
 }
-
-func sign(n int64) int64 { return max(min(n, 1), -1) }
 
 // readPandas stops after the members that it needs, since a frame's attributes follow them, and may have NaN,
 // which is no JSON.

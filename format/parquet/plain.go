@@ -13,6 +13,7 @@ import (
 	layout "github.com/parquet-go/parquet-go/format"
 
 	"aergo/format"
+	"aergo/table/decimal"
 	"aergo/table/value"
 )
 
@@ -219,16 +220,5 @@ func formatDecimal(v parquet.Value, scale int) string {
 			n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
 		}
 	}
-	digits, sign := n.String(), ""
-	if rest, negative := strings.CutPrefix(digits, "-"); negative {
-		digits, sign = rest, "-"
-	}
-	if scale <= 0 {
-		return sign + digits
-	}
-	if short := scale + 1 - len(digits); short > 0 {
-		digits = strings.Repeat("0", short) + digits
-	}
-	point := len(digits) - scale
-	return sign + digits[:point] + "." + digits[point:]
+	return string(decimal.NewFromBig(n, max(scale, 0)).Append(nil))
 }

@@ -11,6 +11,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/typed"
+	"aergo/table/decimal"
 	"aergo/table/value"
 )
 
@@ -160,8 +161,7 @@ func (s *columnStats) value(enc []byte) parquet.Value {
 		return parquet.DoubleValue(floatOf(enc))
 	case value.IsNumber(enc):
 		n, _ := value.AsNumber(enc)
-		scaled := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(s.scale-n.Scale)), nil)
-		scaled.Mul(scaled, n.Coefficient)
+		scaled := new(big.Int).Mul(decimal.PowerOfTen(s.scale-n.Scale), n.Coefficient)
 		if s.scale+s.digits <= longDigits {
 			return parquet.Int64Value(scaled.Int64())
 		}
