@@ -56,9 +56,7 @@ func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	defer catch(&err)
 
 	r := &resolver{sourceText: sourceText{source: s.source}, catalogue: c, wide: wide}
-	if err := r.resolve(s.query); err != nil {
-		return nil, err
-	}
+	r.resolveQuery(s.query, nil, nil)
 	w := &writer{marks: []offsetMapping{{0, s.query.at}}}
 	w.writeQuery(s.query)
 

@@ -73,7 +73,7 @@ type scope struct {
 	windows []*window
 }
 
-// resolve resolves a statement or a view. The resolver's other methods panic at the first error; resolve
+// resolve resolves the query of a view. The resolver's other methods panic at the first error; resolve
 // recovers and returns that error.
 func (r *resolver) resolve(q *query) (err error) {
 	defer catch(&err)
