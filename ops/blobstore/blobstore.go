@@ -140,27 +140,31 @@ func FindIncomplete(ctx context.Context, r *plumbing.Repository, files Set) (map
 	return out, nil
 }
 
-// A Checker checks the values of one change, and opens the volumes only once.
-type Checker struct {
-	Repo    *plumbing.Repository
-	volumes *Volumes
+// CheckNamed checks that the stored files to which the fields refer are present, by calling CheckPresent for
+// the value of each field.
+func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Field) error {
+	for i := range fields {
+		if err := CheckPresent(ctx, r, fields[i].Enc); err != nil {
+			return fmt.Errorf("field %s: %w", fields[i].Name, err)
+		}
+	}
+	return nil
 }
 
 // CheckPresent fails with ErrNotHere if an encoded value refers to a file that is absent, unless the
 // repository is a clone that omits some files. The caller must hold the lock, and is about to store the
 // value.
-func (c *Checker) CheckPresent(ctx context.Context, enc []byte) (err error) {
+func CheckPresent(ctx context.Context, r *plumbing.Repository, enc []byte) error {
 	ref, ok := value.AsFile(enc)
-	if !ok || c.Repo.Config().Files != "" {
+	if !ok || r.Config().Files != "" {
 		return nil
 	}
-	if c.volumes == nil {
-		if c.volumes, err = Open(c.Repo); err != nil {
-			return err
-		}
+	disk, err := Open(r)
+	if err != nil {
+		return err
 	}
-	Release(c.Repo, ref)
-	has, err := c.volumes.anyVolume(func(d *store.Disk) (bool, error) { return d.HasCommitted(ctx, ref.Hash) })
+	Release(r, ref)
+	has, err := disk.anyVolume(func(d *store.Disk) (bool, error) { return d.HasCommitted(ctx, ref.Hash) })
 	if err == nil && !has {
 		err = fmt.Errorf("file %s: %w", ref.Hash.Short(), ErrNotHere)
 	}

@@ -120,15 +120,15 @@ func TestRowsMayNameOnlyFilesThatAreHere(t *testing.T) {
 	absent, err := object.CutFile(bytes.NewReader([]byte("absent")), nil)
 	must.Do(t, err)
 
-	must.Do(t, (&blobstore.Checker{Repo: r}).CheckPresent(t.Context(), value.AppendFile(nil, here)))
-	if err := (&blobstore.Checker{Repo: r}).CheckPresent(t.Context(), value.AppendFile(nil, absent)); !errors.Is(err, blobstore.ErrNotHere) {
+	must.Do(t, blobstore.CheckPresent(t.Context(), r, value.AppendFile(nil, here)))
+	if err := blobstore.CheckPresent(t.Context(), r, value.AppendFile(nil, absent)); !errors.Is(err, blobstore.ErrNotHere) {
 		t.Errorf("a file that is absent: %v", err)
 	}
 
 	without := r.Config()
 	without.Files = plumbing.NoFiles
 	r.SetConfig(without)
-	must.Do(t, (&blobstore.Checker{Repo: r}).CheckPresent(t.Context(), value.AppendFile(nil, absent)))
+	must.Do(t, blobstore.CheckPresent(t.Context(), r, value.AppendFile(nil, absent)))
 }
 
 // The next write cuts a torn tail off, so the row would lose its file.
@@ -145,11 +145,11 @@ func TestRowsMayNotNameAFileInATornTail(t *testing.T) {
 
 	after := open(t, crashed)
 	wantContent(t, after, torn, []byte("torn"))
-	if err := (&blobstore.Checker{Repo: after}).CheckPresent(t.Context(), value.AppendFile(nil, torn)); !errors.Is(err, blobstore.ErrNotHere) {
+	if err := blobstore.CheckPresent(t.Context(), after, value.AppendFile(nil, torn)); !errors.Is(err, blobstore.ErrNotHere) {
 		t.Errorf("got %v, want ErrNotHere", err)
 	}
 	put(t, after, []byte("torn"))
-	must.Do(t, (&blobstore.Checker{Repo: after}).CheckPresent(t.Context(), value.AppendFile(nil, torn)))
+	must.Do(t, blobstore.CheckPresent(t.Context(), after, value.AppendFile(nil, torn)))
 }
 
 func TestCollectKeepsWhatIsNeeded(t *testing.T) {

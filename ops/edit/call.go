@@ -129,9 +129,8 @@ func (w *CallWriter) Write(c *table.Call) (CallResult, error) {
 	if err != nil {
 		return out, err
 	}
-	files := blobstore.Checker{Repo: w.Repo}
 	for i, arg := range c.Args {
-		if err := files.CheckPresent(w.Ctx, arg); err != nil {
+		if err := blobstore.CheckPresent(w.Ctx, w.Repo, arg); err != nil {
 			return out, fmt.Errorf("argument %d: %w", i+1, err)
 		}
 	}

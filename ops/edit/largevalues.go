@@ -22,12 +22,11 @@ import (
 type LargeValueWriter struct {
 	ctx    context.Context
 	change *plumbing.Change
-	files  blobstore.Checker
 }
 
 // NewLargeValueWriter returns a LargeValueWriter that stores its objects as part of c.
 func NewLargeValueWriter(ctx context.Context, c *plumbing.Change) LargeValueWriter {
-	return LargeValueWriter{ctx: ctx, change: c, files: blobstore.Checker{Repo: c.Repo}}
+	return LargeValueWriter{ctx: ctx, change: c}
 }
 
 // put stores one piece of a long value.
@@ -44,10 +43,8 @@ func (s *LargeValueWriter) put(h object.Hash, data []byte) error {
 func (s *LargeValueWriter) shortenAll(overlay *branch.Overlay, specs []table.Spec) ([]table.Spec, error) {
 	copied := false
 	for i := range specs {
-		for _, f := range specs[i].Fields {
-			if err := s.files.CheckPresent(s.ctx, f.Enc); err != nil {
-				return nil, fmt.Errorf("field %s: %w", f.Name, err)
-			}
+		if err := blobstore.CheckNamed(s.ctx, s.change.Repo, specs[i].Fields); err != nil {
+			return nil, err
 		}
 		if !hasLong(specs[i].Fields) {
 			continue

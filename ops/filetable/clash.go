@@ -61,13 +61,12 @@ func parentFolders(path string) func(yield func(string) bool) {
 func (req *rowEdits) checkPathConflicts(cursor *state.Cursor) error {
 	removed := map[string]bool{}
 	for _, row := range req.rows {
-		if row.fields == nil {
-			removed[string(tupleOf(row.path))] = true
+		if row.data == nil {
+			removed[string(row.tuple)] = true
 		}
 	}
 	head := rowkey.TablePrefix(req.table)
-	isFile := func(path string) bool {
-		tuple := tupleOf(path)
+	isFile := func(tuple []byte) bool {
 		key := rowkey.RowFromEncoded(req.table, tuple)
 		return !removed[string(tuple)] && cursor.Seek(key) && bytes.Equal(cursor.Key(), key)
 	}
@@ -84,22 +83,27 @@ func (req *rowEdits) checkPathConflicts(cursor *state.Cursor) error {
 	var added PathConflictDetector
 	looked := map[string]bool{}
 	for _, row := range req.rows {
-		if row.fields == nil || isFile(row.path) {
+		if row.data == nil || isFile(row.tuple) {
 			continue
 		}
-		if isFolder(row.path) {
-			return fmt.Errorf("%s is a folder: %w", row.path, ErrPathConflict)
+		comps, err := rowkey.Decode(row.tuple)
+		if err != nil {
+			return err
 		}
-		for folder := range parentFolders(row.path) {
+		path := comps[0].String()
+		if isFolder(path) {
+			return fmt.Errorf("%s is a folder: %w", path, ErrPathConflict)
+		}
+		for folder := range parentFolders(path) {
 			if looked[folder] {
 				break
 			}
 			looked[folder] = true
-			if isFile(folder) {
+			if isFile(tupleOf(folder)) {
 				return fmt.Errorf("%s is a file: %w", folder, ErrPathConflict)
 			}
 		}
-		added.Add(row.path)
+		added.Add(path)
 	}
 	return errors.Join(added.Err(), cursor.Err())
 }

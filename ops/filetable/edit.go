@@ -104,8 +104,9 @@ func PutFetching(
 			return fmt.Errorf("%s: %w", h.Path, err)
 		}
 		out.count(f)
-		edits.rows = append(edits.rows, columns.editFor(f))
-		return nil
+		row, err := columns.editFor(f)
+		edits.rows = append(edits.rows, row)
+		return err
 	})
 	if err == nil {
 		err = w.Flush()
@@ -118,7 +119,7 @@ func PutFetching(
 		err := eachFile(ctx, v.in, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
 			if !received[f.Path] {
 				removed = append(removed, f)
-				edits.rows = append(edits.rows, rowEdit{path: f.Path})
+				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
 			}
 			return nil
 		})
@@ -168,7 +169,7 @@ func (v Verbs) RemoveFiles(ctx context.Context, req Selection) (ChangeResult, er
 		err := eachNamed(ctx, v.in, ListRequest{Table: name, Path: p}, func(f File) error {
 			if !gone[f.Path] {
 				gone[f.Path] = true
-				edits.rows = append(edits.rows, rowEdit{path: f.Path})
+				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
 			}
 			return nil
 		})
@@ -237,7 +238,11 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 
 	for i := range copies {
 		out.count(&copies[i])
-		edits.rows = append(edits.rows, columns.editFor(&copies[i]))
+		row, err := columns.editFor(&copies[i])
+		if err != nil {
+			return out, err
+		}
+		edits.rows = append(edits.rows, row)
 	}
 	out.PendingSummary, err = editRows(ctx, v.in, "file cp", edits)
 	return out, err

@@ -152,7 +152,7 @@ func (c fileColumns) decodeFile(row query.Row) (File, bool) {
 }
 
 // editFor returns the edit that stores f in its row.
-func (c fileColumns) editFor(f *File) rowEdit {
+func (c fileColumns) editFor(f *File) (rowEdit, error) {
 	fields := []value.Field{{Name: c.content, Enc: value.AppendFile(nil, f.Ref())}}
 	if c.mediaType != "" && f.Type != "" {
 		fields = append(fields, value.Field{Name: c.mediaType, Enc: value.AppendText(nil, f.Type)})
@@ -161,7 +161,8 @@ func (c fileColumns) editFor(f *File) rowEdit {
 		fields = append(fields, value.Field{Name: c.executable, Enc: value.AppendBool(nil, f.Executable)})
 	}
 	slices.SortFunc(fields, func(a, b value.Field) int { return cmp.Compare(a.Name, b.Name) })
-	return rowEdit{path: f.Path, fields: fields}
+	data, err := table.AppendRow(nil, fields)
+	return rowEdit{tuple: tupleOf(f.Path), data: data}, err
 }
 
 func tupleOf(path string) []byte { return rowkey.Append(nil, rowkey.Text(path)) }

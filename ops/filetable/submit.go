@@ -7,6 +7,7 @@ import (
 
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/table"
 )
 
@@ -46,11 +47,22 @@ func (p Placement) Transactions(ctx context.Context, r *plumbing.Repository, at 
 	if err != nil {
 		return nil, err
 	}
-	edits := rowEdits{table: name, schema: newSchema(), rows: []rowEdit{columns.editFor(&p.File)}}
-	all, err := edits.transactions(ctx, r, at)
+	row, err := columns.editFor(&p.File)
 	if err != nil {
 		return nil, err
 	}
+
+	s, err := query.StateAt(ctx, r, at)
+	if err != nil {
+		return nil, err
+	}
+	edits := rowEdits{table: name, schema: newSchema(), rows: []rowEdit{row}}
+	schema, err := edits.validate(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+
+	all := edits.transactions(schema)
 	if p.IsNew {
 		all[len(all)-1][0].Code = table.Insert
 	}

@@ -32,7 +32,7 @@ func (b *Bars) Show(phase string, done, total uint64) {
 
 func unitOf(phase string) Unit {
 	switch phase {
-	case "reading", "importing", "exporting", "inserting", "updating":
+	case "reading", "importing", "exporting", "inserting", "updating", "changing rows":
 		return "rows"
 	case "verifying", "importing commits":
 		return "commits"
