@@ -29,7 +29,7 @@ const (
 	errorsOrElse = 1632
 
 	// Say why nothing happens.
-	silentCases = 344
+	silentCases = 343
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.
