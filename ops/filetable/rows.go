@@ -36,7 +36,7 @@ type rowEdits struct {
 }
 
 // fewRows is the maximum number of rows in an edit that is executed in the same way as a command that changes
-// a single row. Larger edits are executed in portions, like an import, unless columns have defaults.
+// a single row. Larger edits are executed in portions, like an import, unless columns fill themselves.
 const fewRows = 256
 
 // editRows adds pending transactions to the checked out branch, one for each row that an edit changes. Either
@@ -59,7 +59,8 @@ func editRows(ctx context.Context, r *plumbing.Repository, operation string, req
 			return err
 		}
 		return edit.UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
-			if len(req.rows) <= fewRows || len(edit.DefaultsOf(req.table, schema)) > 0 {
+			computes := schema != nil && r.Opts.Constraints != nil && r.Opts.Constraints.NewFiller(ctx, r, l, s.Tree, "").Computes(schema)
+			if len(req.rows) <= fewRows || computes || len(edit.DefaultsOf(req.table, schema)) > 0 {
 				return edit.AddTransactions(ctx, c, edit.Base{Ledger: l, Head: head, Pending: p}, req.transactions(schema), &out)
 			}
 			_, w, err := c.Begin(ctx)
