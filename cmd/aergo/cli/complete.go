@@ -12,6 +12,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/sql/builtin"
+	"aergo/sql/lexer"
 )
 
 // completer lists the possible values of an argument. A nil completer offers none.
@@ -66,7 +67,7 @@ func SuggestName(ctx context.Context, r repo.API, name string, names completer, 
 		return err
 	}
 	if _, absent := r.Get(ctx, builtin.ViewTable, name, ""); absent == nil && errors.Is(err, repo.ErrNoTable) {
-		return WithHint("it is a view; read it with aergo sql 'SELECT * FROM "+name+"' --format csv", err)
+		return WithHint("it is a view; read it with aergo sql "+ShellWord("SELECT * FROM "+lexer.Quote(name))+" --format csv", err)
 	}
 	if meant, ok := ui.Suggest(name, candidates); ok {
 		return WithHint("did you mean "+meant+"?", err)
