@@ -206,7 +206,8 @@ func (s Succession) inheritGrants(d *directory.Directory) (changes []directory.C
 }
 
 // MakeAdministrator lets the holder of a key administer a new repository, unless they own it. isKept says
-// that a host stores the key. If another person has the name, the key gets one such as ada.2.
+// that a host stores the key. If another person has the name, the key gets one such as ada.2. The owner of
+// the source is no other person: a token's key differs from that of its holder's folder.
 func MakeAdministrator(ctx context.Context, r *plumbing.Repository, who object.Identity, isKept bool) error {
 	l, err := admin.RefreshedLedger(ctx, r)
 	if err != nil || l.Directory.Owner.Key == who.Key {
@@ -214,7 +215,16 @@ func MakeAdministrator(ctx context.Context, r *plumbing.Repository, who object.I
 	}
 	d := l.Directory
 
-	if _, isListed := d.Record(who.Key); !isListed && who.Name != d.Owner.Name {
+	_, isListed := d.Record(who.Key)
+	isNew, up := !isListed && who.Name != d.Owner.Name, d.Upstream
+	isFormerOwner := up != nil && up.Owner.Name == who.Name && d.Source().Bearer(up.Owner.Key).Name == who.Name
+	if isNew && isFormerOwner && up.Owner.Key != who.Key && d.Identity(who.Name) == nil { // the name is that key's
+		if err := MakeAdministrator(ctx, r, up.Owner, false); err != nil {
+			return err
+		}
+		return MakeAdministrator(ctx, r, who, isKept)
+	}
+	if isNew && !isFormerOwner {
 		known := ""
 		if source := d.Source(); source != nil {
 			known = source.Bearer(who.Key).Name
