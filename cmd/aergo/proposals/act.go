@@ -130,7 +130,7 @@ func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Reques
 		}
 		outcome := describeOutcome(ctx, r, req, &p)
 		if req.Kind == proposal.Merge && remote != "" {
-			outcome += "; run " + pullAdvice(ctx, r, place{w, remote}, p.Into) + " to get it"
+			outcome += followMerge(ctx, r, place{w, remote}, p.Into)
 		}
 		if err := a.UI.Result(shape.OfProposal(p), "%s\n", ui.Clean(outcome)); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
@@ -156,20 +157,21 @@ func indent(lines []string) []string {
 	return lines
 }
 
-// pullAdvice returns the commands that bring the remote's branch into, in which a proposal has been merged,
-// to the local branch of that name.
-func pullAdvice(ctx context.Context, r repo.API, at place, into ref.Name) string {
+// followMerge fast-forwards the local branch that follows the remote's branch into, in which a proposal has
+// been merged, so that a tag or an export has its changes. Otherwise it returns advice.
+func followMerge(ctx context.Context, r repo.API, at place, into ref.Name) (advice string) {
 	branches, current, _ := r.Branches(ctx) // the merge has succeeded in any case
 	if !slices.ContainsFunc(branches, func(b ref.Branch) bool { return b.Name == into }) {
-		return fmt.Sprintf("aergo checkout -b %s %s", quote(into), at.revision(into))
+		return fmt.Sprintf("; run aergo checkout -b %s %s to get it", quote(into), at.revision(into))
 	}
 
 	pull := "aergo pull " + at.remoteBranch(into)
 	if u, err := share.FindUpstream(ctx, r, into); err == nil && string(u.Remote) == at.remote && u.Branch == into {
+		forward := repo.MergeRequest{Source: u.String(), Into: into, Forward: repo.Forwarding{Only: true}}
+		if _, err := r.Merge(ctx, forward); err == nil { // otherwise the pull merges, or says why it cannot
+			return ""
+		}
 		pull = "aergo pull"
 	}
-	if current == into {
-		return pull
-	}
-	return "aergo checkout " + quote(into) + ", then " + pull
+	return "; run " + strings.Join(append(switchTo(into, current), pull), ", then ") + " to get it"
 }

@@ -85,13 +85,10 @@ func (a Commands) printRules(rules []directory.Protection, req proposal.RuleRequ
 		rules = slices.DeleteFunc(rules, func(p directory.Protection) bool { return p.Branch != req.Branch })
 	}
 
-	if len(rules) == 0 && !a.UI.JSON {
-		if req.Branch == "" {
-			a.UI.Printf("No branch is protected\n")
-			return nil
-		}
+	if len(rules) == 0 && !a.UI.JSON && req.Branch == "" {
+		a.UI.Printf("No branch is protected\n")
+	} else if len(rules) == 0 && !a.UI.JSON {
 		a.UI.Printf("%s is not protected\n", ui.Clean(req.Branch))
-		return nil
 	}
 	for _, p := range rules {
 		rule := shape.OfProtection(p)
