@@ -16,8 +16,10 @@ import (
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/equal"
+	"aergo/table/execution"
 	"aergo/table/migration"
 	"aergo/table/operation"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -28,11 +30,12 @@ import (
 //	theirs: tea: left=95
 //
 // If these are two sales, five packets are lost. So the incoming writes of the cell wait with equal.Number,
-// unless it is known that they are one change.
+// unless it is known that they are one change. The opposite doubt arises if one side has imported the 95, and
+// the other has subtracted 5: the rules give 90, although the file may have that sale already.
 
-// holdEqualChanges holds those writes. Whoever chooses a side accepts its value.
+// holdEqualChanges holds those changes. Whoever chooses a side accepts its value.
 func (r *round) holdEqualChanges() {
-	if r.IsAmount == nil || r.IsPartial() || r.prefersSource() || r.sides.Mode == object.ModeOurs {
+	if r.IsAmount == nil || r.IsPartial() || r.sides.IsReplay {
 		return
 	}
 	f := newEqualFinder(r)
@@ -50,8 +53,16 @@ func (r *round) holdEqualChanges() {
 	ours, theirs := lineage.GroupByKey(r.applied(r.unseen(rows)), rows), lineage.GroupByKey(r.applied(r.incoming(rows)), rows)
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
 		for _, field := range fieldsOf[row] {
-			writes := writesOf(theirs[row], field)
-			if !f.areEqual(cell{row, field}, writes, writesOf(ours[row], field)) {
+			writes, own := writesOf(theirs[row], field), writesOf(ours[row], field)
+			switch isSum, isChosen := f.isImportedSum(cell{row, field}, writes, own), r.sides.Mode != object.ModeExclude; {
+			case isSum && isChosen:
+				choice := execution.Effect{Key: []byte(row)}
+				roweffect.AddField(&choice, field, f.findCommon(cell{row, field}))
+				r.Carried = append(r.Carried, choice)
+				continue
+			case isSum:
+				writes = slices.DeleteFunc(slices.Clone(theirs[row]), func(s step) bool { return s.Op.ValueOf(field) == nil })
+			case isChosen || !f.isAsked(cell{row, field}) || !f.areEqual(cell{row, field}, writes, own):
 				continue
 			}
 			last = cell{row, field}
@@ -97,7 +108,7 @@ func newEqualFinder(r *round) equalFinder {
 	return equalFinder{round: r, schemas: map[string][]*table.Schema{}, isFromGit: map[object.Hash]bool{}}
 }
 
-// findFields returns the sorted amounts of a row to which both sides have written one number. It looks only
+// findFields returns the sorted amounts of a row to which both sides have given one number. It looks only
 // at what the merge has read anyway.
 func (f equalFinder) findFields(row string) (fields []string) {
 	ours := f.past.Only(f.Target(), f.Source(), row)
@@ -110,13 +121,40 @@ func (f equalFinder) findFields(row string) (fields []string) {
 			written[op.Field] = append(written[op.Field], op.Value)
 		}
 	}
-	for _, op := range f.past.Only(f.Source(), f.Target(), row) {
+	theirs := f.past.Only(f.Source(), f.Target(), row)
+	for _, op := range theirs {
 		if setsNumber(op) && slices.ContainsFunc(written[op.Field], func(v []byte) bool { return value.Equal(v, op.Value) }) {
 			fields = append(fields, op.Field)
 		}
 	}
+	for _, op := range slices.Concat(ours, theirs) {
+		if op.Kind == cellmerge.Add && f.findCommon(cell{row, op.Field}) != nil {
+			fields = append(fields, op.Field)
+		}
+	}
 	slices.Sort(fields)
-	return slices.DeleteFunc(slices.Compact(fields), func(field string) bool { return !f.isAsked(cell{row, field}) })
+	return slices.Compact(fields)
+}
+
+// findCommon returns the number that both sides show in a cell, if the merge gives another, and else nil.
+func (f equalFinder) findCommon(at cell) []byte {
+	merged := f.MergedRow(at.row)
+	shown := merged.Ours.Cell(at.field).Shown()
+	if !value.Equal(shown, merged.Theirs.Cell(at.field).Shown()) || value.Equal(shown, merged.Cell(at.field).Shown()) {
+		return nil
+	}
+	return shown
+}
+
+// isImportedSum reports whether one side has imported that number, the other has no write of the cell, and
+// the column is no counter.
+func (f equalFinder) isImportedSum(at cell, theirs, ours rowWork) bool {
+	if (theirs == nil) == (ours == nil) {
+		return false
+	}
+	last := slices.Concat(theirs, ours)[len(theirs)+len(ours)-1]
+	return last.Body.IsCopied() && value.Equal(last.Op.ValueOf(at.field), f.findCommon(at)) &&
+		!slices.ContainsFunc(f.schemasOf(last.Op.Table), func(s *table.Schema) bool { c, _ := s.For(at.field); return c.Counter })
 }
 
 // isAsked reports whether a cell is an amount that nothing else decides.
@@ -130,6 +168,10 @@ func (f equalFinder) isAmount(at cell) bool {
 	if err != nil || kind != key.KindRow {
 		return false
 	}
+	return !slices.ContainsFunc(f.schemasOf(name), func(s *table.Schema) bool { return !f.IsAmount(name, s, at.field) })
+}
+
+func (f equalFinder) schemasOf(name string) []*table.Schema {
 	if f.schemas[name] == nil {
 		row, _ := key.Schema(name) // the name is that of a row's table
 		for _, side := range [...]cellmerge.Block{f.Target(), f.Source()} {
@@ -137,7 +179,7 @@ func (f equalFinder) isAmount(at cell) bool {
 			f.schemas[name] = append(f.schemas[name], schema)
 		}
 	}
-	return !slices.ContainsFunc(f.schemas[name], func(s *table.Schema) bool { return !f.IsAmount(name, s, at.field) })
+	return f.schemas[name]
 }
 
 // writesOf returns the steps that set a field, or nil if the row does not last through work.

@@ -128,6 +128,11 @@ func (r *QuestionReader) Read(ctx context.Context, o *OpenRecord, x Option) (*As
 	return a, nil
 }
 
+// IsSum reports whether the value of a cell comes from an increment, given its writer, which may be nil.
+func (r *QuestionReader) IsSum(ctx context.Context, o *OpenRecord, by *Writer) bool {
+	return by != nil && onlyAddsTo(ctx, r.operations, by.Transaction, o)
+}
+
 func questionOf(x object.Exclusion) equal.Question {
 	if x.Reason != object.ReasonHeld {
 		return ""

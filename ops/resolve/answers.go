@@ -61,6 +61,7 @@ func (a *answers) noteColumn(at [2]string) {
 type asked struct {
 	*explain.Asked
 	claim *exchange.Claim
+	isSum bool // the branch has its number from an increment, which the rules would add to the group's
 }
 
 func (req *Request) answer() equal.Answer {
@@ -130,7 +131,7 @@ func (s *rowResolver) planAnswers(ctx context.Context, reader *explain.QuestionR
 			if err != nil {
 				return err
 			}
-			if err := s.planAnswer(o.Row, asked{a, claim}); err != nil {
+			if err := s.planAnswer(o.Row, asked{a, claim, reader.IsSum(ctx, o, s.described[i].Ours.By)}); err != nil {
 				return err
 			}
 			s.noteColumn([2]string{s.described[i].Table, s.described[i].Field})
@@ -163,7 +164,8 @@ func (a asked) isAsItWas() bool {
 	hasMoved := func(x *explain.Amount) bool { return !value.Equal(x.Shown, x.New) }
 	isLater := func(t explain.AskedTx) bool { return !t.IsShared }
 	differs := func(c *explain.OtherCell) bool { return !value.Equal(c.Shown, c.Written) }
-	return !slices.ContainsFunc(a.Amounts, hasMoved) && !slices.ContainsFunc(a.Txs, isLater) && !slices.ContainsFunc(a.Others, differs)
+	return !a.isSum && !slices.ContainsFunc(a.Amounts, hasMoved) && !slices.ContainsFunc(a.Txs, isLater) &&
+		!slices.ContainsFunc(a.Others, differs)
 }
 
 // resign replaces the groups in s.resigned in one block. It calls onRefusal for a group that a rule refuses,
