@@ -1,12 +1,14 @@
 package refedit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -177,14 +179,11 @@ func isMergedElsewhere(ctx context.Context, r *plumbing.Repository, b ref.Branch
 	if err != nil {
 		return false, err
 	}
-	var heads []object.Hash
+	heads := lists.Map(tags, func(t ref.Tag) object.Hash { return t.Block })
 	for _, o := range branches {
 		if o.Name != b.Name {
 			heads = append(heads, o.Head)
 		}
-	}
-	for _, t := range tags {
-		heads = append(heads, t.Block)
 	}
 	for _, h := range heads {
 		if in, err := r.IsAncestor(ctx, b.Head, h); err != nil || in {
@@ -208,10 +207,7 @@ func (v Service) CreateTag(ctx context.Context, name ref.Name, at, message strin
 		if err := edit.CheckMessage(message); err != nil {
 			return err
 		}
-		block, err := r.Resolve(ctx, at)
-		if err == nil {
-			err = walk.CheckWithin(ctx, r, block)
-		}
+		block, _, err := resolveStart(ctx, r, cmp.Or(at, "HEAD"))
 		if err != nil {
 			return err
 		}
@@ -231,7 +227,7 @@ func (v Service) CreateTag(ctx context.Context, name ref.Name, at, message strin
 		record := object.Tag{
 			Lineage:    l.Directory.Lineage,
 			Name:       string(name),
-			Block:      block.ID,
+			Block:      block,
 			Tagger:     tagger.Identity,
 			Message:    message,
 			TimeMillis: r.Now(),
@@ -242,7 +238,7 @@ func (v Service) CreateTag(ctx context.Context, name ref.Name, at, message strin
 		if err := w.PutSealed(object.KindTag, id, data, sig[:]); err != nil {
 			return err
 		}
-		t = ref.Tag{Name: name, Object: id, Block: block.ID}
+		t = ref.Tag{Name: name, Object: id, Block: block}
 		c.SetTag(ref.Tag{}, t)
 		return nil
 	})
