@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -111,7 +112,7 @@ func (e *edits) rebaseRestored(column string, then importer.File, since change.L
 // findDropped looks for columns that a working file has only because the user edited an older version of the
 // file, from before the columns were dropped. It removes these columns from the file's edits. A column in
 // which the user has edited a cell stays, as a new column.
-func (cp *comparer) findDropped(name string, w *record.File, e *edits) error {
+func (cp *comparer) findDropped(ctx context.Context, name string, w *record.File, e *edits) error {
 	e.dropped = change.Names{}
 	restored := e.listRestored()
 	for i := 0; i < len(w.Wider) && len(e.Fresh)+len(restored) > 0; i++ {
@@ -131,21 +132,38 @@ func (cp *comparer) findDropped(name string, w *record.File, e *edits) error {
 		}
 
 		restored = slices.DeleteFunc(restored, func(column string) bool { return e.rebaseRestored(column, then, since) })
-		fresh := len(e.Fresh)
-		for _, column := range filetext.DroppedIn(then) {
-			isEdit := func(c format.Change) bool { return !c.Removed && change.FieldIn(&c, column) != nil }
-			if at := slices.Index(e.Fresh, column); at >= 0 && !slices.ContainsFunc(since, isEdit) {
-				e.dropped[v.Columns.Reversed()[column]], e.Fresh = column, slices.Delete(e.Fresh, at, at+1)
-				delete(e.File.Names, column)
-				e.Changes = e.Changes.Where(func(_ *format.Change, f *format.FieldChange) bool { return f.Name != column })
-			}
-			e.keepEdited(column)
-		}
-		if len(e.Fresh) < fresh { // the file then has that version's form, too
+		if e.ignoreDropped(then, v.Columns, since) { // the file then has that version's form, too
 			if err := e.compareForms(name, w, then); err != nil {
 				return err
 			}
 		}
 	}
-	return nil
+	if e.stated.revision == "" || len(e.Fresh) == 0 {
+		return nil
+	}
+
+	// This clone may never have had the file with the columns of its base.
+	then, v, err := importer.CopyAt(ctx, cp.api, e.stated.revision, w.Table, e.File.Format)
+	if err != nil {
+		return err
+	}
+	since, err := importer.Between(then.Copy, e.File)
+	e.ignoreDropped(then.Copy, v.Columns, since)
+	return err
+}
+
+// ignoreDropped removes from the edits the dropped columns of the version then, unless since, which leads
+// from it to the file, has edits in them. It reports whether there were any.
+func (e *edits) ignoreDropped(then importer.File, columns change.Names, since change.List) bool {
+	fresh := len(e.Fresh)
+	for _, column := range filetext.DroppedIn(then) {
+		isEdit := func(c format.Change) bool { return !c.Removed && change.FieldIn(&c, column) != nil }
+		if at := slices.Index(e.Fresh, column); at >= 0 && !slices.ContainsFunc(since, isEdit) {
+			e.dropped[columns.Reversed()[column]], e.Fresh = column, slices.Delete(e.Fresh, at, at+1)
+			delete(e.File.Names, column)
+			e.Changes = e.Changes.Where(func(_ *format.Change, f *format.FieldChange) bool { return f.Name != column })
+		}
+		e.keepEdited(column)
+	}
+	return len(e.Fresh) < fresh
 }

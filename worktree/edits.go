@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"cmp"
 	"context"
 
 	"aergo/ops/filetext"
@@ -121,6 +122,7 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 	r := e.Copy.Reading // includes the date formats, and the columns that do not fit
 	r.Order, r.KeySeed = w.Reading.Order, cp.keySeed
 	e.IsCommitted, e.isPrivate = cp.isCommitted, w.IsPrivate
+	answer := cmp.Or(e.stated.answer, w.Answer) // a generated file has none about erased values
 	if importer.IsGenerated(e.Table.Schema) && e.stated == (statedBase{}) {
 		e.stated.answer = copies.After
 	}
@@ -166,16 +168,16 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 	}
 	e.findDeletedColumns(view)
 	if isNewest {
-		return e, nil
+		return e, cp.askAboutErased(ctx, w, e, answer)
 	}
-	if err := cp.findDropped(name, w, e); err != nil {
+	if err := cp.findDropped(ctx, name, w, e); err != nil {
 		return nil, err
 	}
 	e.askAboutColumns()
 	if err := cp.findCommittedForm(ctx, name, e); err != nil {
 		return nil, err
 	}
-	return e, cp.askAboutErased(ctx, w, e)
+	return e, cp.askAboutErased(ctx, w, e, answer)
 }
 
 // readCopy opens a working file's table and parses aergo's stored copy of the file into e.Copy. It does

@@ -1,7 +1,6 @@
 package worktree
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,12 +8,10 @@ import (
 	"github.com/go-git/go-billy/v5/osfs"
 
 	"aergo/branch/erasure"
-	"aergo/format"
 	"aergo/ops/importer"
-	"aergo/ops/importer/change"
 	"aergo/ops/importer/copies"
+	"aergo/ops/plumbing"
 	"aergo/repo"
-	"aergo/repo/object"
 	"aergo/worktree/filename"
 	"aergo/worktree/journal"
 	"aergo/worktree/record"
@@ -76,65 +73,44 @@ func (t *Tree) RecordHandout(ctx context.Context, tableName string, h record.Han
 	})
 }
 
-// askAboutErased sets e.question if the edits bring back erased values. The versions that had these are gone,
-// so the hashes in the erasures' records decide, and no edit counts until the user has answered.
-func (cp *comparer) askAboutErased(ctx context.Context, w *record.File, e *edits) error {
-	if len(e.Changes) == 0 || w.Answer == copies.After || cp.contents.IsInMemory() {
+// askAboutErased sets e.question if the edits bring back erased values. No edit then counts until the user
+// has answered.
+func (cp *comparer) askAboutErased(ctx context.Context, w *record.File, e *edits, answer copies.Answer) error {
+	if len(e.Changes) == 0 || answer == copies.After || cp.contents.IsInMemory() {
 		return nil
 	}
-	erased, err := cp.readErasures(ctx)
+	erased, err := ReadErased(ctx, cp.api.API, cp.repository, w.Table)
 	if err != nil {
 		return err
 	}
-	keys, fields := map[erasure.Value][]string{}, map[string]map[string]bool{} // fields is by key
-	for v := range erased.Values() {
-		if v.Table != w.Table {
-			continue
-		}
-		if fields[v.Key] == nil {
-			fields[v.Key] = map[string]bool{}
-		}
-		cell := erasure.Value{Field: v.Field, Hash: v.Hash}
-		keys[cell], fields[v.Key][v.Field] = append(keys[cell], v.Key), true
-	}
-	if len(keys) == 0 {
-		return nil
-	}
-
-	fieldOf := change.NamesIn(e.Table.Schema).Reversed()
-	back := slices.DeleteFunc(slices.Clone(e.WithoutResults(e.Changes)), func(c format.Change) bool {
-		equal := map[string]int{} // by the key of an erased row
-		for _, f := range c.Fields {
-			for _, key := range keys[erasure.Value{Field: cmp.Or(fieldOf[f.Name], f.Name), Hash: object.Sum(f.After)}] {
-				// A row without a key returns under a new one, so most of its erased cells must agree.
-				equal[key]++
-				if key == string(c.Tuple) || e.File.HidesKey() && 2*equal[key] > len(fields[key]) {
-					return false
-				}
-			}
-		}
-		return true
-	})
-	if len(back) > 0 {
-		part := "erased values: " + e.NameRows(back.Cells()).Summary()
-		e.question = &copies.Question{Changes: len(back), Parts: []string{part}, Answers: []copies.Answer{copies.After}}
-		e.agreed, e.doubted = nil, nil
+	if q := erased.Ask(&e.Edits, e.WithoutResults(e.Changes)); q != nil {
+		e.question, e.agreed, e.doubted = q, nil, nil
 	}
 	return nil
 }
 
+// ReadErased returns the erased values of a table in the repository whose folder is given.
+func ReadErased(ctx context.Context, api repo.API, repository, tableName string) (*importer.Erased, error) {
+	t, err := importer.Open(ctx, api, tableName, "")
+	if err != nil {
+		return nil, importer.IgnoreAbsentTable(plumbing.Ignore(err, importer.ErrKey))
+	}
+	all, err := readErasures(ctx, api, repository)
+	return importer.ReadErased(ctx, api, all, t), err
+}
+
 // readErasures returns the repository's erasures. If another process serves it, they come from its folder.
-func (c *clone) readErasures(ctx context.Context) (*erasure.Set, error) {
-	if r, ok := c.api.API.(*repo.Repo); ok {
+func readErasures(ctx context.Context, api repo.API, repository string) (*erasure.Set, error) {
+	if r, ok := api.(*repo.Repo); ok {
 		return r.Inside().Erasures(), nil // reading the table has loaded them
 	}
-	cipher, err := repo.CipherOf(ctx, c.api)
+	cipher, err := repo.CipherOf(ctx, api)
 	if err != nil {
 		return nil, err
 	}
-	r, err := repo.OpenDamaged(cipher.WrapFolder(osfs.New(c.repository)), repo.Options{}) // unlike Open, it recovers nothing
+	r, err := repo.OpenDamaged(cipher.WrapFolder(osfs.New(repository)), repo.Options{}) // unlike Open, it recovers nothing
 	if err != nil {
-		return nil, err
+		return nil, plumbing.Ignore(err, repo.ErrNoRepository) // a scratch tree, which aergo fills from the tables
 	}
 	_, err = r.Inside().OpenStore()
 	return r.Inside().Erasures(), errors.Join(err, r.Close())

@@ -144,6 +144,11 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 		}
 	}
 	maps.Copy(importReq.Types, req.Types)
+	if !req.AsIs && !t.contents.IsInMemory() {
+		if importReq.Erased, err = ReadErased(ctx, t.api.API, t.repository, out.Table); err != nil {
+			return file, err
+		}
+	}
 	done, err := t.api.Import(ctx, bytes.NewBuffer(file.data), importReq)
 	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // existing rows already have keys
 		return file, fmt.Errorf("%s: %w", out.Path, ErrKey)

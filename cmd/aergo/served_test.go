@@ -30,7 +30,7 @@ func TestStoriesServed(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(storyFolder, "merge_s*.txtar"))
 	must.Do(t, err)
 	for _, name := range []string{"show_file", "log_search", "diff_views", "upstream", "stash_apply", "proposals_checkout", "sql_changes",
-		"erase_late_copy"} {
+		"erase_late_copy", "import_erased"} {
 		files = append(files, filepath.Join(storyFolder, name+".txtar"))
 	}
 	runServed(t, files, new(sync.Map))

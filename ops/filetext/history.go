@@ -344,7 +344,7 @@ func ReadWithRows(ctx context.Context, r Repository, name Name, rev string) (_ T
 
 // OpenTable returns the table of a file at a revision. It fails with ErrNoText if no file can show it.
 func OpenTable(ctx context.Context, r importer.Reader, name Name, rev string) (*importer.Table, error) {
-	shown, err := importer.OpenToRead(ctx, pinned{r, rev}, name.Table)
+	shown, err := importer.OpenToRead(ctx, pinned{r, rev}, name.Table, "")
 	if errors.Is(err, importer.ErrKey) {
 		return nil, ErrNoText
 	}
@@ -366,5 +366,5 @@ func (p pinned) Schema(ctx context.Context, tableName, at string) (*table.Schema
 }
 
 func (p pinned) Open(ctx context.Context, tableID string) (*importer.Table, error) {
-	return importer.OpenToRead(ctx, p, tableID)
+	return importer.OpenToRead(ctx, p, tableID, "")
 }

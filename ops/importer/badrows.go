@@ -72,15 +72,20 @@ func (f File) listBadRows(refusal error, t *Table, prefix string, notes map[stri
 			found = append(found, each)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b locatedRow) int { return cmp.Compare(a.line, b.line) })
+	return fmt.Errorf("%w%s", refusal, listRows(found, prefix, bad.IsFull() && found != nil))
+}
+
+// listRows returns a line for each row, in the file's order, and with hasMore one that says so.
+func listRows(rows []locatedRow, prefix string, hasMore bool) string {
+	slices.SortStableFunc(rows, func(a, b locatedRow) int { return cmp.Compare(a.line, b.line) })
 	var list strings.Builder
-	for _, each := range slices.Compact(found) {
+	for _, each := range slices.Compact(rows) {
 		fmt.Fprintf(&list, "\n%s%s", prefix, each.text)
 	}
-	if bad.IsFull() && found != nil {
+	if hasMore {
 		fmt.Fprintf(&list, "\n%s", format.MoreErrorsText)
 	}
-	return fmt.Errorf("%w%s", refusal, list.String())
+	return list.String()
 }
 
 type locatedRow struct {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -57,7 +58,7 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 		file.Revision = ""
 		e, v, err = file.Copy.open(ctx, api, req.Table)
 	} else {
-		e, v, err = copyAt(ctx, api, file.Revision, req.Table, req.Format)
+		e, v, err = CopyAt(ctx, api, file.Revision, req.Table, req.Format)
 	}
 	if err != nil {
 		return out, nil, err
@@ -114,7 +115,8 @@ func (e *Edits) applyExport(ctx context.Context, api API, v *View, file Export, 
 
 	out.Added, out.Changed, out.Removed = m.ForTable.Count()
 	out.Notes, out.Columns, out.Rows = e.File.Rows.Notes(), e.File.Rows.Columns(), uint64(e.File.Rows.Len())
-	if err := req.checkRemoved(&out); err != nil {
+	atEnd := slices.DeleteFunc(slices.Clone(m.ForTable), func(c format.Change) bool { return !e.File.isAtEnd(&c) })
+	if err := cmp.Or(req.checkComplete(e.File, &out, atEnd), req.Erased.check(e, m.ForTable)); err != nil {
 		return out, err
 	}
 	switch {
@@ -151,13 +153,14 @@ func (e *Edits) copyFile(ctx context.Context, api API, v View) (*Copy, error) {
 		}
 	}
 	next := &Copy{Data: e.File.Data, View: v, Request: v.Reading.once}
+	next.Request.Erased = nil // the copy is stored
 	if e.File.HidesKey() {
 		next.Keys = e.File.Snapshot().Bytes()
 	}
 	return next, nil
 }
 
-// open is like copyAt, for the version c.
+// open is like CopyAt, for the version c.
 func (c *Copy) open(ctx context.Context, api API, tableName string) (_ *Edits, _ *View, err error) {
 	e, v := &Edits{}, c.View
 	if e.Table, err = Open(ctx, api, tableName, ""); err != nil {
@@ -190,11 +193,11 @@ func (e *Edits) readCopy(ctx context.Context, v *View, data []byte) (err error) 
 	return nil
 }
 
-// copyAt returns an [Edits] without changes whose Copy, the version that the user started from, is the table
+// CopyAt returns an [Edits] without changes whose Copy, the version that the user started from, is the table
 // at the revision rev. It also returns the [View] for reading that version. The table is written as a file
 // and read back, so that columns whose types have changed since rev are parsed in the same way as in the
 // user's file.
-func copyAt(ctx context.Context, api API, rev, tableName, as string) (*Edits, *View, error) {
+func CopyAt(ctx context.Context, api API, rev, tableName, as string) (*Edits, *View, error) {
 	old, err := Open(ctx, api, tableName, rev)
 	if err != nil {
 		return nil, nil, err

@@ -23,9 +23,6 @@ import (
 // which req.Dates now gives, was unknown. It adds the result to out. It is a separate operation that follows
 // the import.
 func ConvertDates(ctx context.Context, api API, req Request, out *Result) error {
-	if req.Dates == "" {
-		return nil
-	}
 	t, err := Open(ctx, api, req.Table, "")
 	if errors.Is(err, query.ErrNoTable) || errors.Is(err, ErrKey) { // a dry run has not created the table
 		return nil

@@ -41,6 +41,7 @@ type tableVersion struct {
 	isEdit bool // the commit has changed the table, or the version is an imported file
 	isOwn  bool // the user has made it
 	isFile bool // the user has made it from a file
+	isFix  bool // the user has made it otherwise, or somebody else has made it after the user's work
 }
 
 func (v *tableVersion) isClaimed() bool {
@@ -53,7 +54,7 @@ func (v *tableVersion) base() Base {
 
 // listVersions returns the present version, and the handouts and recent commits, newest first.
 func (s *baseSearch) listVersions(ctx context.Context) ([]tableVersion, error) {
-	own, err := readOwnWork(ctx, s.api)
+	own, err := s.readOwnWork(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func (s *baseSearch) listVersions(ctx context.Context) ([]tableVersion, error) {
 	for i := 1; i < len(all); i++ {
 		v := &all[i]
 		isBehind := v.handout >= 0 && s.Handouts[v.handout].Copy != nil // its step is whatever the file lacked
-		v.IsOwn, v.IsImport = maker.isOwn && !isBehind, maker.isFile
+		v.IsOwn, v.IsImport, v.IsFix = maker.isOwn && !isBehind, maker.isFile, maker.isFix && !isBehind && !s.MayBeList
 		if v.handout < 0 && !v.HasStamp && maker.isFile {
 			v.Standing = copies.Saved
 		} else if v.Standing == copies.HandedOut && !v.HasStamp && !v.HasReturned && maker.isFile && !s.MayBeList {
@@ -130,25 +131,24 @@ func (s *baseSearch) listHandouts(ctx context.Context) (all []tableVersion, isRe
 
 // IsStampOf reports whether a stamp names a version of t, which may have been renamed since.
 func IsStampOf(ctx context.Context, r Reader, stamp docversion.Origin, t *Table) bool {
-	return slices.ContainsFunc(stamp.TableNames(), func(name string) bool {
-		schema, _ := r.Schema(ctx, name, "") // the stamp may be of another repository
-		return name == t.Name || schema != nil && schema.Name != "" && schema.Name == t.Schema.Name
-	})
+	return slices.ContainsFunc(stamp.TableNames(), func(name string) bool { return t.isCalled(ctx, r, name) })
+}
+
+// isCalled reports whether t has or had a name.
+func (t *Table) isCalled(ctx context.Context, r Reader, name string) bool {
+	schema, _ := r.Schema(ctx, name, "") // the name may be of another repository
+	return name == t.Name || schema != nil && schema.Name != "" && schema.Name == t.Schema.Name
 }
 
 // withHistory adds the last commits that have changed the table to the handouts.
 func (s *baseSearch) withHistory(ctx context.Context, handouts []tableVersion, own ownWork) ([]tableVersion, error) {
-	at, err := s.api.Position(ctx)
-	if err != nil {
-		return nil, err
-	}
 	req := query.LogRequest{Rev: "HEAD", Table: s.table.Name, Merged: true, Limit: maxPastVersions}
-	if at.Height > maxPastCommits {
-		req.Without = fmt.Sprint("HEAD@", at.Height-maxPastCommits)
+	if s.at.Height > maxPastCommits {
+		req.Without = fmt.Sprint("HEAD@", s.at.Height-maxPastCommits)
 	}
 
 	var commits []tableVersion
-	err = s.api.SearchLog(ctx, req, func(b query.Block) error {
+	err := s.api.SearchLog(ctx, req, func(b query.Block) error {
 		v := tableVersion{Version: copies.Version{Standing: copies.Unlikely}, commit: b.ID.String(), handout: -1}
 		i := slices.IndexFunc(handouts, func(h tableVersion) bool {
 			return h.commit == v.commit && (h.handout < 0 || s.Handouts[h.handout].Copy == nil)
@@ -162,6 +162,12 @@ func (s *baseSearch) withHistory(ctx context.Context, handouts []tableVersion, o
 		commits = append(commits, v)
 		return nil
 	})
+	followsOwn := false
+	for i, v := range slices.Backward(commits) {
+		_, isLogged := own.imports[v.commit]
+		commits[i].isFix, followsOwn = isLogged && !v.isFile || !v.isOwn && followsOwn, followsOwn || v.isOwn
+	}
+	s.wantsHistory = len(commits) < maxPastVersions
 	return append(commits, handouts...), IgnoreNoVersion(err) // the table may be uncommitted
 }
 
@@ -176,15 +182,17 @@ func IgnoreNoVersion(err error) error {
 
 // ownWork is what the operation log tells of a clone's user.
 type ownWork struct {
-	imports         map[string]bool // the commits that hold nothing but the edits of files
+	imports         map[string]bool // by commit: whether it holds nothing but the edits of files
 	hasPendingEdits bool            // some uncommitted changes come from no file
 }
 
-func readOwnWork(ctx context.Context, api History) (ownWork, error) {
+// readOwnWork reads the log. Unless the file may be a working file's copy, only the imports on this branch
+// count as files: other edits, and what a merge has brought, may be corrections of a snapshot.
+func (s *baseSearch) readOwnWork(ctx context.Context) (ownWork, error) {
 	own := ownWork{imports: map[string]bool{}}
 	var commit struct{ Head string } // of the changes that are being read; empty while these are uncommitted
 	n := 0
-	for entry, err := range api.Operations(ctx) {
+	for entry, err := range s.api.Operations(ctx) {
 		if err != nil {
 			return own, err
 		}
@@ -192,17 +200,17 @@ func readOwnWork(ctx context.Context, api History) (ownWork, error) {
 			break
 		}
 		n++
-		switch isFile := entry.Verb == "import" || entry.Verb == "add"; {
+		switch isFile := entry.Verb == "import" || entry.Verb == "add" && s.MayBeList; {
 		case entry.Verb == "commit" && len(entry.Refs) > 0:
 			if err := json.Unmarshal(entry.Refs[0].After, &commit); err != nil {
 				return own, err
 			}
-			own.imports[commit.Head] = true
+			own.imports[commit.Head] = s.MayBeList || entry.Refs[0].Name == "branches/"+string(s.at.Branch)
 		case isFile || len(entry.Pools) == 0: // no other edit
 		case commit.Head == "":
 			own.hasPendingEdits = true
 		default:
-			delete(own.imports, commit.Head)
+			own.imports[commit.Head] = false
 		}
 	}
 	return own, nil

@@ -15,6 +15,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/formulaguard"
 	"aergo/ops/edit"
+	"aergo/ops/importer/change"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
@@ -93,6 +94,8 @@ type importer struct {
 	done     uint64 // rows of the file processed so far
 	restyled autoconvert.Tally
 	misfits  []locatedRow // only in a strict import
+	atEnd    change.List  // see File.isAtEnd
+	restored change.List  // the changes that write erased values
 }
 
 // read reads the file to import. A column that the table's schema declares is read with its declared type.
@@ -184,7 +187,8 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 			return err
 		}
 	}
-	if err := cmp.Or(im.compare(ctx), im.misfitError(), im.req.checkRemoved(&im.out)); err != nil {
+	err = cmp.Or(im.compare(ctx), im.misfitError(), im.req.checkComplete(im.file, &im.out, im.atEnd))
+	if err := cmp.Or(err, im.req.Erased.check(&Edits{Table: t, File: im.file}, im.restored)); err != nil {
 		return err
 	}
 
@@ -233,7 +237,7 @@ func (im *importer) compare(ctx context.Context) error {
 	if err := c.compareExisting(ctx, &im.before.Table, func() error { return im.checkKeys(ctx, c) }); err != nil {
 		return err
 	}
-	if !im.req.Strict && im.ingest.canBulkInsert(im.file.Rows) {
+	if !im.req.Strict && im.req.Erased == nil && im.ingest.canBulkInsert(im.file.Rows) {
 		im.out.Added = im.out.Rows
 		return im.ingest.bulkInsert(im.file.Rows, c.progress)
 	}
@@ -298,6 +302,12 @@ func (im *importer) addRow(c *format.Change) error {
 	}
 	if im.req.Strict {
 		im.noteMisfits(c)
+	}
+	if im.file.isAtEnd(c) {
+		im.atEnd = append(im.atEnd, cloneChange(c))
+	}
+	if im.req.Erased.isRestoredBy(c, im.before.Schema) {
+		im.restored = append(im.restored, cloneChange(c))
 	}
 	if im.req.DryRun && len(im.out.Changes) < im.req.changeLimit() {
 		im.out.Changes = append(im.out.Changes, cloneChange(c))

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -51,7 +52,7 @@ func RunMatched(ctx context.Context, api API, data []byte, req Request, by Match
 	if err != nil {
 		return out, err
 	}
-	if err := m.addUnmatched(); err != nil {
+	if err := cmp.Or(m.addUnmatched(), req.Erased.check(&Edits{Table: m.table, File: m.file}, m.changes)); err != nil {
 		return out, err
 	}
 

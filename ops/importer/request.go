@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
+	"aergo/ops/importer/change"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -60,24 +62,64 @@ type Request struct {
 	IsKeyGuessed bool `json:",omitempty"`
 	// MaxRemoved is the percentage of the table's rows that DeleteMissing may delete; nil for half of them.
 	MaxRemoved *int `json:",omitempty"`
+	// Erased has the values that the file must not bring back.
+	Erased *Erased `json:",omitempty"`
 	// ChangeLimit is the most rows in Result.Changes; 0 means SampleRows.
 	ChangeLimit int `json:",omitempty"`
 }
 
 func (req *Request) changeLimit() int { return max(req.ChangeLimit, SampleRows) }
 
-// checkRemoved fails with ErrMostRows if an import deletes too many rows, as a truncated download would.
-func (req *Request) checkRemoved(out *Result) error {
-	had := out.Rows - out.Added + out.Removed
-	isWithin := out.Removed <= max(had/2, min(out.Rows, 1))
-	if req.MaxRemoved != nil {
-		isWithin = 100*out.Removed <= had*uint64(*req.MaxRemoved)
-	}
-	if isWithin {
+// checkComplete fails with ErrMostRows if a file seems to be a truncated download: the import deletes too
+// many rows, or the table shows what would have followed the last byte. atEnd are the changes for which
+// [File.isAtEnd] holds. A missing line end alone shows nothing, since many whole files lack it.
+func (req *Request) checkComplete(f File, out *Result, atEnd change.List) error {
+	had, isUnended := out.Rows-out.Added+out.Removed, f.Rows.Dialect().Unended && req.LastRow == 0
+	err := fmt.Errorf("%w: %d of %d are missing", ErrMostRows, out.Removed, had)
+	_, _, after := atEnd.Count()
+	switch {
+	case req.MaxRemoved == nil && out.Removed > max(had/2, min(out.Rows, 1)),
+		req.MaxRemoved != nil && 100*out.Removed > had*uint64(*req.MaxRemoved): // err says that
+	case isUnended && !req.Lenient && slices.ContainsFunc(atEnd, f.cutsLastCell):
+		return hint.With(fmt.Errorf("the file seems to be cut short%.0w: its last line stops within a value", ErrMostRows),
+			"check that the file is complete; if it is, end that line")
+	case req.MaxRemoved == nil && (after > 2 || after > 0 && isUnended): // people often take back a row or two
+		err = fmt.Errorf("the file seems to be cut short%.0w: the table has %d more after its last row", ErrMostRows, after)
+	default:
 		return nil
 	}
-	return hint.With(fmt.Errorf("%w: %d of %d are missing", ErrMostRows, out.Removed, had),
-		fmt.Sprintf("check that the file is complete; if it is, give --max-removed %d%%", (100*out.Removed+had-1)/had))
+	return hint.With(err, fmt.Sprintf("check that the file is complete; if it is, give --max-removed %d%%", (100*out.Removed+had-1)/had))
+}
+
+// isAtEnd reports whether a change is that of a file's unended last line, or removes a row that would follow
+// its last line in the order of keys. Other formats than lines show a cut by themselves.
+func (f File) isAtEnd(c *format.Change) bool {
+	dialect := f.Rows.Dialect()
+	if !f.Reading.IsText() && f.Format != linesName || f.Rows.Len() == 0 {
+		return false
+	}
+	if !dialect.Unended {
+		return c.Removed && !dialect.Unsorted && bytes.Compare(c.Tuple, f.rowAt(f.Rows.Len()-1, true).tuple) > 0
+	}
+	last := f.lastRow()
+	if !c.Removed {
+		return !c.Added && bytes.Equal(c.Tuple, last.tuple)
+	}
+	differs := func(cell format.FieldChange) bool { return !begins(cell.Before, cellIn(last.data, cell.Name)) }
+	isReplaced := f.HidesKey() && !slices.ContainsFunc(c.Fields, differs) // without a key, a cut line is a new row
+	return isReplaced || !dialect.Unsorted && bytes.Compare(c.Tuple, last.tuple) > 0
+}
+
+// cutsLastCell reports whether a change leaves only the beginning of a value in the file's last column. A cut
+// in another column, or within quotes, fails in the parser.
+func (f File) cutsLastCell(c format.Change) bool {
+	last := slices.MaxFunc(f.Rows.Columns(), func(a, b format.Column) int { return a.Position - b.Position })
+	cell := change.FieldIn(&c, f.Names[last.Name])
+	return cell != nil && !c.Removed && begins(cell.Before, cell.After)
+}
+
+func begins(whole, part []byte) bool {
+	return strings.HasPrefix(change.PlainText(whole), change.PlainText(shownValue(part)))
 }
 
 // Part is one of several files that are imported together. Their contents follow each other in the input.

@@ -76,27 +76,31 @@ type Bases struct {
 	// the first of All.
 	Question *copies.Question
 	Older    Base
+	// WantsHistory is set if the search would have gone further back, had the log not ended. In a shallow
+	// clone the file may then come from a version that is missing.
+	WantsHistory bool
 }
 
 // FindBases returns the versions that a file may come from. It leaves it to the import to report a file that
 // cannot be read.
-func FindBases(ctx context.Context, api History, in Returning) (Bases, error) {
+func FindBases(ctx context.Context, api History, in Returning) (out Bases, _ error) {
 	present := Bases{All: []Base{{Handout: -1}}}
 	t, err := Open(ctx, api, in.Request.Table, "")
-	if errors.Is(err, ErrKey) || errors.Is(err, query.ErrNoTable) {
+	if errors.Is(err, ErrKey) || errors.Is(err, query.ErrNoTable) || err == nil && IsGenerated(t.Schema) {
 		return present, nil
 	}
 	if err != nil {
 		return Bases{}, err
 	}
-	if IsGenerated(t.Schema) {
-		return present, nil
-	}
 
 	s := &baseSearch{Returning: in, api: api, table: t}
+	if s.at, err = api.Position(ctx); err != nil {
+		return Bases{}, err
+	}
 	if s.versions, err = s.listVersions(ctx); err != nil {
 		return Bases{}, err
 	}
+	defer func() { out.WantsHistory = s.wantsHistory }()
 	if !slices.ContainsFunc(s.versions[1:], func(v tableVersion) bool { return v.Standing > copies.Saved }) {
 		return present, nil
 	}
@@ -119,6 +123,9 @@ type baseSearch struct {
 	versions []tableVersion // the present one, and then back in time
 	file     File           // with its rows paired as in the present table
 	edits    *change.List   // from the present table to file, once they are known
+
+	at           query.Position
+	wantsHistory bool // as in Bases
 }
 
 // parse reads the file, and reports whether it fits the table.
@@ -304,7 +311,7 @@ func (s *baseSearch) changesSince(ctx context.Context, v tableVersion) (change.L
 		if since.IsAll || v.commit == "" || v.handout < 0 && !v.HasStamp {
 			return s.file.Keyed(s.file.Within(since.Changes)), nil
 		}
-		e, _, err = copyAt(ctx, s.api, v.commit, s.table.Name, "") // the key or the types may have changed
+		e, _, err = CopyAt(ctx, s.api, v.commit, s.table.Name, "") // the key or the types may have changed
 	}
 	if errors.As(err, new(*format.Error)) { // the import reports that, if the version is its base
 		return nil, nil

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -65,14 +64,7 @@ func (im *importer) misfitError() error {
 	if len(im.misfits) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(im.misfits, func(a, b locatedRow) int { return cmp.Compare(a.line, b.line) })
-	var list strings.Builder
-	for i, cell := range im.misfits {
-		if i == maxMisfits {
-			cell.text = format.MoreErrorsText
-		}
-		list.WriteString("\n" + cell.text)
-	}
-	return hint.With(fmt.Errorf("table %s: a cell %w%s", im.before.Name, format.ErrType, list.String()),
+	list := listRows(im.misfits[:min(len(im.misfits), maxMisfits)], "", len(im.misfits) > maxMisfits)
+	return hint.With(fmt.Errorf("table %s: a cell %w%s", im.before.Name, format.ErrType, list),
 		"correct these cells; without --strict they are kept as exceptions")
 }

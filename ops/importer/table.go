@@ -68,7 +68,7 @@ type Table struct {
 // Open returns a table at a revision, or with pending changes if rev is "". It fails with ErrKey if the table
 // has no key, since no file can show it then.
 func Open(ctx context.Context, api API, name, rev string) (*Table, error) {
-	t, err := open(ctx, api, name, rev)
+	t, err := OpenToRead(ctx, api, name, rev)
 	if err != nil {
 		return nil, err
 	}
@@ -77,11 +77,7 @@ func Open(ctx context.Context, api API, name, rev string) (*Table, error) {
 }
 
 // OpenToRead is like Open, for a table that is only shown and compared with files.
-func OpenToRead(ctx context.Context, r Reader, name string) (*Table, error) {
-	return open(ctx, r, name, "")
-}
-
-func open(ctx context.Context, r Reader, name, rev string) (*Table, error) {
+func OpenToRead(ctx context.Context, r Reader, name, rev string) (*Table, error) {
 	schema, err := r.Schema(ctx, name, rev)
 	if err != nil {
 		return nil, err

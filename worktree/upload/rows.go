@@ -55,6 +55,11 @@ func (p *Plan) importRows(ctx context.Context, api repo.API, table Target, isNew
 	if !isNew {
 		req.ChangeLimit = worktree.MaxPreviewRows
 	}
+	if !p.Force {
+		if req.Erased, err = worktree.ReadErased(ctx, api, p.repository, table.Table); err != nil {
+			return err
+		}
+	}
 	isMatched := p.IsForeign && table.Table == p.Table && len(p.Match.Columns) > 0
 	switch {
 	case isMatched && !isNew:

@@ -20,6 +20,7 @@ import (
 	"aergo/ops/importer/copies"
 	"aergo/ops/plumbing"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/worktree"
 	"aergo/worktree/record"
 )
@@ -123,6 +124,12 @@ func (a Commands) importInto(ctx context.Context, r repo.API, in io.Reader, o im
 		return done, cli.Usagef("name exactly one file, and give its --format; or leave --base out",
 			"import: --base needs a single file of a known format")
 	}
+	if !o.asIs {
+		folder, _ := a.Find() // the repository is open
+		if o.Erased, err = worktree.ReadErased(ctx, r, folder, o.Table); err != nil {
+			return done, err
+		}
+	}
 	if !isSingle {
 		return r.Import(ctx, in, o.ImportRequest)
 	}
@@ -170,7 +177,7 @@ func (a Commands) chooseBase(ctx context.Context, r repo.API, t *worktree.Tree, 
 	if err != nil {
 		return "", err
 	}
-	bases, err := importer.FindBases(ctx, r, importer.Returning{
+	bases, err := findBases(ctx, r, importer.Returning{
 		Name: f.name, Read: f.read, Request: o.ImportRequest, Stamp: stamp, Handouts: t.Handouts(f.path, o.Table), User: user.Identity,
 	})
 	if err != nil {
@@ -199,6 +206,31 @@ func (a Commands) chooseBase(ctx context.Context, r repo.API, t *worktree.Tree, 
 	}
 	return "", cli.WithHint(fmt.Sprintf("if yes, run %s --base %s; if no, run %[1]s %[3]s; if a job writes the file, and it is to "+
 		"overwrite people's edits now and in every later import, add --generated once", command, shortCommit(q.Base), no), q)
+}
+
+// findBases is importer.FindBases. A shallow clone first fetches the commits that the search needs, and so
+// gives the answer of a whole one. A pruned repository has given up its history for good.
+func findBases(ctx context.Context, r repo.API, in importer.Returning) (importer.Bases, error) {
+	const firstDepth, lastDepth = 64, 1024 // the search goes back 32 changes of the table, within 1,000 commits
+	hasTable := func(at object.Hash) bool {
+		_, err := r.Schema(ctx, in.Request.Table, at.String())
+		return !errors.Is(err, repo.ErrNoTable)
+	}
+	for depth := uint64(firstDepth); ; depth *= 4 {
+		st, statusErr := r.Status(ctx)
+		bases, err := importer.FindBases(ctx, r, in)
+		if err := cmp.Or(statusErr, err); err != nil {
+			return bases, err
+		}
+		isShallow := st.Lacking != nil && !st.Lacking.Pruned && slices.ContainsFunc(st.Lacking.Boundary, hasTable)
+		if !isShallow || !bases.WantsHistory || depth > lastDepth {
+			return bases, nil
+		}
+		if _, err := r.Deepen(ctx, repo.DeepenRequest{Depth: depth}); err != nil {
+			return bases, cli.WithHint("run aergo fetch --unshallow REMOTE, and import again; if the file may overwrite people's edits, add --as-is",
+				fmt.Errorf("this shallow clone cannot tell whether %s undoes earlier edits: %w", in.Name, err))
+		}
+	}
 }
 
 // repeatOptions returns the command's own options that the user has given, each after a space.

@@ -203,7 +203,10 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 			err = declareGenerated(ctx, r, o.Table, *o.generated)
 		}
 		if o.Dates != "" && (err == nil || errors.Is(err, repo.ErrUnchanged)) {
-			err = convertDates(ctx, r, o, &done, err)
+			unchanged, before := err, done.Changed // converting the dates may be the only change
+			if err = importer.ConvertDates(ctx, r, o.ImportRequest, &done); err == nil && done.Changed == before {
+				err = unchanged
+			}
 		}
 		if err == nil || errors.Is(err, repo.ErrUnchanged) {
 			record()
@@ -214,18 +217,6 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 		cli.NoteWidened(a.UI, done.PendingSummary.Grown)
 		return a.showImported(o, done)
 	})
-}
-
-// convertDates converts columns to the type date if their order of day and month was unknown until --dates
-// gave it. The parameter unchanged is the error from the import itself, either nil or ErrUnchanged. If the
-// conversion changes nothing, convertDates returns that error.
-func convertDates(ctx context.Context, r repo.API, o importOptions, done *repo.ImportResult, unchanged error) error {
-	before := done.Changed
-	err := importer.ConvertDates(ctx, r, o.ImportRequest, done)
-	if err == nil && done.Changed == before {
-		return unchanged
-	}
-	return err
 }
 
 // checkFitsMemory fails if the files are too large for the memory that is free. Files that cannot be read are

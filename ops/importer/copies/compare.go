@@ -83,7 +83,7 @@ func Compare(f File, candidates []Candidate) (Verdict, error) {
 		if err != nil {
 			return v, err
 		}
-		if r.isOwnUndo() && !f.WasEdited || r.equals(newest, f.HidesKey) {
+		if r.isOwnUndo() && !f.WasEdited && !f.MayAdopt || r.equals(newest, f.HidesKey) {
 			continue
 		}
 		v.Agreed = agreeWith(v.Agreed, r, f.HidesKey)
@@ -142,7 +142,7 @@ func holds(row, other *format.Change) bool {
 }
 
 // isOwnUndo reports whether the file does nothing but take back its user's change of one row. That is an
-// ordinary edit: nobody saves an old version without editing it.
+// ordinary edit: nobody saves an old version without editing it. But a source does send one snapshot twice.
 func (r *result) isOwnUndo() bool {
 	return r.Standing == Unlikely && r.isAllOwn && len(r.Behind) == 1 && len(r.edits) == 0
 }

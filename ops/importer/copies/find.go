@@ -60,6 +60,8 @@ type Version struct {
 	HasReturned bool
 	// IsImport is set if Step may be such a merge.
 	IsImport bool
+	// IsFix is set if Step is known to be no earlier snapshot, so that each of its rows counts.
+	IsFix bool
 	// IsUpload is set if the version is a file that the user has sent back. A question goes back no further.
 	IsUpload bool
 	// IsPartial is set if Step lacks rows or values, so that no file can be merged against the version.
@@ -127,7 +129,7 @@ func Find(f File, versions iter.Seq2[Version, error]) ([]Candidate, error) {
 			}
 			later := last.Behind.ByKey()
 			inForce := slices.DeleteFunc(slices.Clone(v.Step), func(c format.Change) bool { return overlaps(&c, later[string(c.Tuple)]) })
-			if n := f.countUndone(inForce, inForce.Then(edits).ByKey()); n > 0 && 2*n >= len(v.Step) {
+			if n := f.countUndone(inForce, inForce.Then(edits).ByKey()); n > 0 && (v.IsFix || 2*n >= len(v.Step)) {
 				c.putsBack, c.putsBackStep = true, true
 				found = append(found, c)
 			}
