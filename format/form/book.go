@@ -17,7 +17,7 @@ type Book []File
 
 func (b Book) sources() []workbook.Source {
 	return lists.Map(b, func(file File) workbook.Source {
-		return workbook.Source{Rows: file.Rows, Options: file.workbookOptions()}
+		return workbook.Source{Rows: file.Rows, Options: file.WorkbookOptions()}
 	})
 }
 
@@ -123,7 +123,7 @@ func (file File) FollowSheet(later []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return f.FollowSheet(file.Data, file.workbookOptions(), later)
+	return f.FollowSheet(file.Data, file.WorkbookOptions(), later)
 }
 
 // Manifest returns the metadata that is embedded in the form's stored workbook, or the zero Manifest if the
@@ -142,8 +142,8 @@ func NextTable(data []byte, t workbook.TableSheet) Form {
 	return Form{Workbook: data, Layout: Layout{Sheet: t.Sheet, HeaderRow: t.HeaderRow, Below: t.Below, Fields: t.Fields}}
 }
 
-// workbookOptions returns the options by which the table is found on its sheet.
-func (file File) workbookOptions() format.Options {
+// WorkbookOptions returns the options by which the table is found on its sheet.
+func (file File) WorkbookOptions() format.Options {
 	opt := file.Options
 	if hiddenkey.Is(opt.Key) && file.Rows.Columns()[0].Position < 0 {
 		opt, _ = keyless.Options(file.Format, file.Data, opt)

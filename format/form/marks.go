@@ -11,5 +11,5 @@ func (file File) WithMarks(marks []workbook.Mark) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return kind.SetMarks(file.Data, file.Rows, marks, file.workbookOptions())
+	return kind.SetMarks(file.Data, file.Rows, marks, file.WorkbookOptions())
 }

@@ -24,6 +24,9 @@ type Calculation struct {
 	// Rows maps the number of each row with a formula to whether a spreadsheet has stored the formula's
 	// result.
 	Rows map[int]bool
+	// Outside has the columns in which the formulas read cells beyond the table, also through other formulas.
+	Outside    []formula.Ref
+	IsVolatile bool // the results depend on the day
 }
 
 // FormulaFinder is a Book that can rule out formulas on a sheet without reading the sheet's cells.
@@ -45,7 +48,12 @@ func (f Format) Calculations(file []byte, rows *format.Table, opt format.Options
 	if finder, ok := b.(FormulaFinder); ok && !finder.MayHaveFormulas(e.Sheet) {
 		return nil, nil
 	}
-	t := &tracer{Edits: e, book: b, sheets: b.Sheets(), outside: map[int][]locatedCell{}, columns: map[int]*columnTrace{}}
+	return e.Calculations(b.Sheets(), b.DefinedNames(), rows)
+}
+
+// Calculations is like [Format.Calculations], for the table that Find has located in the sheets.
+func (e *Edits) Calculations(sheets []Sheet, names map[string][]string, rows *format.Table) ([]Calculation, error) {
+	t := &tracer{Edits: e, sheets: sheets, names: names, outside: map[int][]locatedCell{}, columns: map[int]*columnTrace{}}
 	_, right := e.span()
 	t.width = max(right, len(e.Names))
 	if err := t.traceRows(rows); err != nil {
@@ -109,6 +117,7 @@ func (t *tracer) traceRows(rows *format.Table) error {
 // with the references of every formula column that they read, directly or indirectly.
 func (t *tracer) calculation(column int) Calculation {
 	inputs, ranges, facts := map[int]bool{}, map[int]bool{}, factSet{}
+	out := Calculation{Column: t.ColumnName(column), Rows: t.columns[column].rows}
 	var visit func(column int, isRange bool)
 	read := func(column int, isRange bool) {
 		seen := inputs
@@ -126,6 +135,11 @@ func (t *tracer) calculation(column int) Calculation {
 			return
 		}
 		maps.Copy(facts, c.facts)
+		out.IsVolatile = out.IsVolatile || c.isVolatile
+		for at := range c.areas {
+			r := formula.Ref{Sheet: t.sheets[at.sheet].Name, Left: formula.Line{N: at.left}, Right: formula.Line{N: at.right}}
+			out.Outside = append(out.Outside, r)
+		}
 		for input := range c.inputs {
 			read(input, isRange)
 		}
@@ -137,10 +151,8 @@ func (t *tracer) calculation(column int) Calculation {
 
 	names := func(columns map[int]bool) []string { return lists.Map(slices.Sorted(maps.Keys(columns)), t.ColumnName) }
 	const digestLength = 16
-	return Calculation{
-		Column: t.ColumnName(column), Inputs: names(inputs), Ranges: names(ranges),
-		Digest: facts.digest()[:digestLength], Rows: t.columns[column].rows,
-	}
+	out.Inputs, out.Ranges, out.Digest = names(inputs), names(ranges), facts.digest()[:digestLength]
+	return out
 }
 
 // factSet is a set of hashes, each of which stands for a part of a workbook (see [Digester]). The set's

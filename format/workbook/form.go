@@ -73,7 +73,8 @@ type Gap struct {
 // row. Two rows whose marks collide may get each other's formatting.
 const markBytes = 4
 
-func markOfTuple(tuple []byte) (string, error) {
+// MarkOfTuple returns the mark of the row with an encoded key.
+func MarkOfTuple(tuple []byte) (string, error) {
 	text, err := keyText(tuple)
 	return markOf(text), err
 }
@@ -240,7 +241,7 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 		return nil, err
 	}
 
-	u := &updater{Edits: newEdits(p), book: b, out: out, columns: columns, values: values, id: markOfTuple, unmatched: map[string]oldRow{}}
+	u := &updater{Edits: newEdits(p), book: b, out: out, columns: columns, values: values, id: MarkOfTuple, unmatched: map[string]oldRow{}}
 	maps.Copy(u.TextDates, g.TextDates)
 	u.IsForm, u.Traits, u.Numbers, u.order = true, g.Traits, g.Numbers, f.Order
 	marks := g.Marks

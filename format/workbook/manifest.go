@@ -100,6 +100,12 @@ func (f Format) ReadManifest(form []byte) (Manifest, error) {
 	return index.Manifest, nil
 }
 
+// ReadGaps returns the places of a form's tables, the main table first.
+func ReadGaps(form []byte) ([]*Gap, error) {
+	_, index, err := openIndex(form)
+	return append([]*Gap{index.Gap}, index.Gaps...), err
+}
+
 func sheetNames(all []Sheet) []string {
 	return lists.Map(all, func(s Sheet) string { return s.Name })
 }

@@ -14,10 +14,9 @@ import (
 // stale result is never missed.
 type tracer struct {
 	*Edits
-	book    Book
 	sheets  []Sheet
 	width   int                   // the last column that belongs to the table or has a heading
-	names   map[string][]string   // nil until a formula uses a name
+	names   map[string][]string   // the defined names
 	outside map[int][]locatedCell // non-table cells by sheet, top down; loaded on first reference
 	columns map[int]*columnTrace  // the columns that have formulas
 }
@@ -42,6 +41,7 @@ type columnTrace struct {
 	areas          map[strip][2]int // first and last row that the formulas read in each strip
 	names          map[string]bool  // defined names that have already been scanned
 	facts          factSet          // the formulas without their references, and the outside cells
+	isVolatile     bool
 }
 
 // strip is a range of columns on a sheet. References to the same strip are merged, so a column of formulas
@@ -115,6 +115,7 @@ func (t *tracer) addReference(c *columnTrace, r formula.Ref, sheet, row int) {
 func (t *tracer) addName(c *columnTrace, n formula.Name, row int) {
 	word := strings.ToLower(n.Text)
 	isLocal := strings.HasPrefix(word, "_xlpm.") // a variable of LET or LAMBDA
+	c.isVolatile = c.isVolatile || n.IsCall && (word == "today" || word == "now")
 	switch {
 	case n.IsCall && word != "offset" && word != "indirect", word == "true", word == "false", isLocal:
 		return
@@ -123,9 +124,6 @@ func (t *tracer) addName(c *columnTrace, n formula.Name, row int) {
 	}
 
 	c.names[word] = true
-	if t.names == nil {
-		t.names = t.book.DefinedNames()
-	}
 	for _, text := range t.names[word] {
 		t.scan(c, text, t.Sheet, 0)
 	}

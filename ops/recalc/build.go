@@ -16,9 +16,8 @@ import (
 	"aergo/ops/query"
 )
 
-// build fills the form with the tables and applies its details, as package worktree does for a new clone. It
-// returns the workbook, and leaves each table's view of it in bookTable.file.
-func (b *book) build(ctx context.Context) ([]byte, error) {
+// build fills the form with the tables and applies its details, as package worktree does for a new clone.
+func (b *book) build(ctx context.Context) (*filetext.Draft, error) {
 	if b.tables[0] == nil {
 		return nil, errors.New("its first table is gone")
 	}
@@ -32,15 +31,7 @@ func (b *book) build(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-
-	b.tables = slices.DeleteFunc(b.tables, func(t *bookTable) bool { return t == nil })
-	if err := b.reorder(d); err != nil {
-		return nil, err
-	}
-	for i, t := range b.tables {
-		t.file = d.Parts[i].File
-	}
-	return d.Data(), nil
+	return d, b.reorder(d)
 }
 
 // fill returns the workbook of f with the rows of a table.
@@ -72,7 +63,7 @@ func (b *book) fill(ctx context.Context, t *bookTable, f form.Form) (*filetext.P
 // reorder sorts the rows that the form has in another order than the layout, since a running total reads the
 // row above.
 func (b *book) reorder(d *filetext.Draft) error {
-	for i, t := range b.tables {
+	for i, t := range b.present() {
 		file := d.Parts[i].File
 		var tuples [][]byte
 		for tuple := range file.Rows.Keys {
@@ -95,11 +86,10 @@ func (b *book) reorder(d *filetext.Draft) error {
 
 // order is the workbook.Order of the table.
 func (t *bookTable) order(tuples [][]byte) []int {
-	compare := func(row bookRow, tuple []byte) int { return bytes.Compare(row.Tuple, tuple) }
 	indexes, positions := make([]int, len(tuples)), make([]int, len(tuples))
 	for i, tuple := range tuples {
 		indexes[i] = i
-		if at, ok := slices.BinarySearchFunc(t.rows, tuple, compare); ok {
+		if at, ok := t.find(tuple); ok {
 			positions[i] = t.rows[at].position
 		}
 	}

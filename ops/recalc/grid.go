@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/format/formats"
 	"aergo/format/formula"
 	"aergo/format/formula/eval"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 )
 
 // grid holds the cells of a workbook. It is an eval.Book.
@@ -18,56 +20,78 @@ type grid struct {
 	sheets         []workbook.Sheet
 	cells          [][][]cell // by sheet, row and column, all counted from 0
 	widths         []int
+	size           int
 	names          map[string][]string
 	lists          [][]workbook.List
 	structuredPart *regexp.Regexp
 	// refused has the formulas that must not be evaluated, with the reason.
 	refused map[eval.Place]error
+	// hasGuessed is set once a formula or a list has read a guess, or a value has found no cell.
+	hasGuessed bool
 }
 
 type cell struct {
-	value     eval.Value // for a formula, its stored result
-	text      string     // the same in plain form
-	formula   string
-	isFormula bool
-	isSaved   bool // the stored result is up to date
+	workbook.Cell
+	value    eval.Value  // for a formula, its stored result
+	computed *eval.Value // the formula's present result, if it is known and not saved
+	isSaved  bool        // the stored result is up to date
+	isGuess  bool        // see cellOf
 }
 
 // maxGridCells limits the cells of all sheets.
 const maxGridCells = 2 * maxCells
 
-func readGrid(b workbook.Book) (*grid, error) {
-	g := &grid{sheets: b.Sheets(), lists: listsOf(b), refused: map[eval.Place]error{}, structuredPart: regexp.MustCompile(structuredPart)}
-	size := 0
-	for _, sheet := range g.sheets {
+func openBook(formatName string, data []byte) (workbook.Book, error) {
+	kind, err := formats.Workbook(formatName)
+	if err != nil {
+		return nil, err
+	}
+	return kind.OpenBytes(data)
+}
+
+func readGrid(formatName string, data []byte) (*grid, error) {
+	b, err := openBook(formatName, data)
+	if err != nil {
+		return nil, err
+	}
+	g := &grid{sheets: slices.Clone(b.Sheets()), lists: listsOf(b), refused: map[eval.Place]error{}}
+	for index, sheet := range g.sheets {
 		var rows [][]cell
 		width := 0
 		err := sheet.Each(func(n int, cells []workbook.Cell) (bool, error) {
 			gap := max(n-len(rows), 0)
-			rows, size, width = append(rows, make([][]cell, gap)...), size+len(cells)+gap/4, max(width, len(cells))
+			rows, g.size, width = append(rows, make([][]cell, gap)...), g.size+len(cells)+gap/4, max(width, len(cells))
 			rows[n-1] = make([]cell, len(cells))
 			for i := range cells {
-				c := &cells[i]
-				rows[n-1][i] = cell{value: valueOf(c), text: c.Text, formula: c.Formula, isFormula: c.IsFormula}
+				rows[n-1][i] = cell{Cell: cells[i], value: valueOf(&cells[i])}
 			}
-			return size <= maxGridCells, nil
+			return g.size <= maxGridCells, nil
 		})
 		if err != nil {
 			return nil, err
 		}
-		if size > maxGridCells {
+		if g.size > maxGridCells {
 			return nil, errors.New("it is too large")
 		}
 		g.cells, g.widths = append(g.cells, rows), append(g.widths, width)
+		each := func(fn workbook.Row) error { return g.eachRow(index, fn) }
+		g.sheets[index] = workbook.Sheet{Name: sheet.Name, Hidden: sheet.Hidden, Tables: sheet.Tables, Each: each}
 	}
-	g.names = b.DefinedNames()
+	g.names, g.structuredPart = b.DefinedNames(), regexp.MustCompile(structuredPart)
 	return g, nil
+}
+
+func (g *grid) eachRow(sheet int, fn workbook.Row) (err error) {
+	for i, more := 0, true; i < len(g.cells[sheet]) && more && err == nil; i++ {
+		more, err = fn(i+1, lists.Map(g.cells[sheet][i], func(c cell) workbook.Cell { return c.Cell }))
+	}
+	return err
 }
 
 // listsOf returns the drop-down lists of each sheet. Lists only help, so damaged ones are left out.
 func listsOf(b workbook.Book) [][]workbook.List {
-	if lists, err := b.Lists(); err == nil && len(lists) == len(b.Sheets()) {
-		return lists
+	if all, err := b.Lists(); err == nil && len(all) == len(b.Sheets()) {
+		return all
 	}
 	return make([][]workbook.List, len(b.Sheets()))
 }
@@ -83,25 +107,32 @@ func (g *grid) Extent(sheet int) (columns, rows int) { return g.widths[sheet], l
 // Cell implements eval.Book. A table stores an error and an empty text alike, so such a result is evaluated
 // again even if it is up to date.
 func (g *grid) Cell(at eval.Place) (v eval.Value, isFormula bool) {
-	if c := g.cell(at); c != nil {
-		return c.value, c.isFormula && (!c.isSaved || c.text == "")
+	switch c := g.cell(at); {
+	case c == nil:
+		return v, false
+	case c.computed != nil:
+		return *c.computed, false
+	case c.IsFormula && (!c.isSaved || c.Text == ""):
+		return v, true
+	default:
+		g.hasGuessed = g.hasGuessed || c.isGuess
+		return c.value, false
 	}
-	return v, false
 }
 
 // Formula implements eval.Book.
 func (g *grid) Formula(at eval.Place) (string, error) {
 	c := g.cell(at)
-	if c == nil || c.formula == "" {
+	if c == nil || c.Formula == "" {
 		return "", errors.New("aergo cannot compute an array formula")
 	}
-	return g.expandNames(c.formula, at), g.refused[at]
+	return g.expandNames(c.Formula, at), g.refused[at]
 }
 
 // cell returns the cell at a place, or nil.
 func (g *grid) cell(at eval.Place) *cell {
 	rows := g.cells[at.Sheet]
-	if at.Row > len(rows) || at.Column > len(rows[at.Row-1]) {
+	if min(at.Row, at.Column) < 1 || at.Row > len(rows) || at.Column > len(rows[at.Row-1]) {
 		return nil
 	}
 	return &rows[at.Row-1][at.Column-1]
@@ -120,38 +151,4 @@ func (g *grid) cellsIn(sheet int, r formula.Ref) iter.Seq2[eval.Place, *cell] {
 			}
 		}
 	}
-}
-
-// findVolatile returns the cells whose results depend on the day.
-func (g *grid) findVolatile() formula.CellSet {
-	volatile := formula.CellSet{}
-	each := func(fn func(at eval.Place, text string)) {
-		for sheet := range g.sheets {
-			for at, c := range g.cellsIn(sheet, formula.Ref{}) {
-				if c.formula != "" {
-					fn(at, g.expandNames(c.formula, at))
-				}
-			}
-		}
-	}
-	each(func(at eval.Place, text string) {
-		formula.Scan(text, func(formula.Ref) string { return "" }, func(n formula.Name) {
-			if n.IsCall && (strings.EqualFold(n.Text, "TODAY") || strings.EqualFold(n.Text, "NOW")) {
-				volatile.Add(g.sheets[at.Sheet].Name, at.Column, at.Row)
-			}
-		})
-	})
-	if len(volatile) == 0 {
-		return volatile
-	}
-
-	var all []*formula.Dependent
-	each(func(at eval.Place, text string) {
-		d := &formula.Dependent{Area: formula.Cell(at.Column, at.Row)}
-		d.Area.Sheet = g.sheets[at.Sheet].Name
-		formula.Rewrite(text, d.Read)
-		all = append(all, d)
-	})
-	volatile.AddDependents(all)
-	return volatile
 }

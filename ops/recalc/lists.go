@@ -15,18 +15,10 @@ const maxListValues = 10_000
 
 // findLists returns the drop-down lists of the table's columns. If the rows of a column differ, the lowest
 // list counts, since that is where rows are added.
-func (t *bookTable) findLists(g *grid, e *eval.Evaluator) map[string]List {
-	sheet, first, last := max(g.Sheet(t.file.Options.Sheet), 0), formula.MaxRows, t.file.Options.HeaderRow
-	for i := range t.file.Rows.Len() {
-		first, last = min(first, t.file.Rows.Line(i)), max(last, t.file.Rows.Line(i))
-	}
-	if t.file.Rows.Len() == 0 {
-		last = max(last, 1) + 1
-		first = last
-	}
-
+func (t *sheetTable) findLists(g *grid, e *eval.Evaluator) map[string]List {
+	sheet, first, last := t.at.Sheet, t.at.Header+1, max(t.at.Last, t.at.Header+1)
 	lists := map[string]List{}
-	for column, name := range t.columnNames() {
+	for column, c := range t.at.Columns {
 		lowest, found := 0, workbook.List{}
 		for _, list := range g.lists[sheet] {
 			for _, a := range list.Areas {
@@ -37,7 +29,7 @@ func (t *bookTable) findLists(g *grid, e *eval.Evaluator) map[string]List {
 			}
 		}
 		if values := g.valuesOf(e, found, eval.Place{Sheet: sheet, Column: column, Row: lowest}); len(values) > 0 {
-			lists[name] = List{values, found.IsStrict}
+			lists[c.Name] = List{values, found.IsStrict}
 		}
 	}
 	return lists
@@ -76,10 +68,10 @@ func textsIn(g *grid, e *eval.Evaluator, sheet int, r formula.Ref) (texts []stri
 	for at, c := range g.cellsIn(sheet, r) {
 		switch v, err := e.Cell(at); {
 		case err != nil || v.Kind == eval.Error:
-		case c.isFormula:
+		case c.IsFormula:
 			texts = append(texts, v.String())
 		default:
-			texts = append(texts, c.text)
+			texts = append(texts, c.Text)
 		}
 	}
 	return texts

@@ -114,7 +114,7 @@ func (g *grid) tableColumn(sheet int, t *workbook.Table, part string) int {
 	header := t.Area
 	header.Bottom = header.Top
 	for at, c := range g.cellsIn(sheet, header) {
-		if strings.EqualFold(strings.TrimSpace(c.text), strings.TrimSpace(name)) {
+		if strings.EqualFold(strings.TrimSpace(c.Text), strings.TrimSpace(name)) {
 			return at.Column
 		}
 	}

@@ -1,9 +1,10 @@
 // Package recalc tells which stored results of a workbook's formulas are outdated, and computes them anew for
 // display. It also finds the workbook's drop-down lists. Nothing that it returns is stored or signed.
 //
-// It builds the workbook in memory as a new clone would get it, but with the user's uncommitted edits. So new
+// The results are those of the workbook that a new clone would get, with the user's uncommitted edits. So new
 // rows get the formulas of their column, and ranges grow, as they will in the file. A result that a
 // spreadsheet has saved for the present inputs stays (see package derived). Package eval computes the others.
+// The workbook stays in memory as a [model], and is built again only if rows are added, deleted or moved.
 //
 // A wrong number is worse than none. A result stays outdated if its formula or a formula that it reads cannot
 // be evaluated, or if the evaluator does not reproduce the saved results of its column.
@@ -13,6 +14,7 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"aergo/internal/cache"
@@ -119,12 +121,13 @@ type Request struct {
 
 // Limits of the work.
 const (
-	maxCells    = 500_000 // in the tables of a workbook
-	maxTime     = 10 * time.Second
-	maxRunning  = 2
-	abandonTime = 5 * time.Second // after which a task that nobody has asked for is not started
-	cachedTasks = 16
-	cachedFiles = 256
+	maxCells     = 500_000 // in the tables of a workbook
+	maxTime      = 10 * time.Second
+	maxRunning   = 2
+	abandonTime  = 5 * time.Second // after which a task that nobody has asked for is not started
+	cachedTasks  = 16
+	cachedCells  = 2 * maxCells // in all models and their books
+	cellsPerFile = 1000         // what a memory counts without them
 )
 
 const beingComputed = "it is being computed"
@@ -134,10 +137,20 @@ const beingComputed = "it is being computed"
 type Cache struct {
 	once    sync.Once
 	running chan struct{}
-	latest  cache.LRU[object.Hash, map[string]*Table] // by the hash of a form, and by table ID; without results
+	kept    cache.Bounded[object.Hash, *memory] // by source.fileID
 
 	mu    sync.Mutex
 	tasks cache.LRU[object.Hash, *task]
+}
+
+// memory is what a task leaves for the next task on its workbook, in any state and with any edits.
+type memory struct {
+	fileID, formID object.Hash          // as in source
+	stored         atomic.Pointer[book] // without edits
+	latest         sync.Map             // of *Table by ID, without results
+
+	mu    sync.Mutex
+	model *model
 }
 
 // task is the work on one version of a workbook.
@@ -150,20 +163,27 @@ type task struct {
 // Table returns the formulas and lists of a table. It returns nil if no workbook gives it any.
 func (c *Cache) Table(ctx context.Context, req Request) (*Table, error) {
 	c.once.Do(func() {
-		c.running = make(chan struct{}, maxRunning)
-		c.tasks, c.latest = cache.NewLRU[object.Hash, *task](cachedTasks), cache.NewLRU[object.Hash, map[string]*Table](cachedFiles)
+		c.running, c.tasks = make(chan struct{}, maxRunning), cache.NewLRU[object.Hash, *task](cachedTasks)
+		c.kept = cache.NewBounded[object.Hash, *memory](cachedCells)
 	})
 	s, err := openSource(ctx, req)
 	if s == nil {
 		return nil, err
 	}
-	latest, _ := c.latest.Get(s.formID)
-	known := latest[s.tableID]
-	if known != nil && known.isPlain && len(s.pending.unknown) == 0 && (!req.WantsLists || len(known.lists) == 0) {
-		return known, nil
+	m, ok := c.kept.Get(s.fileID)
+	if !ok || m.formID != s.formID { // so an erasure replaces all that is kept
+		m = &memory{fileID: s.fileID, formID: s.formID}
+	}
+	latest, _ := m.latest.Load(s.tableID)
+	known, _ := latest.(*Table)
+	if known != nil && known.isPlain && (!req.WantsLists || len(known.lists) == 0) {
+		record, err := s.readRecord(ctx, s.tableID)
+		if len(record.Fields()) == 0 {
+			return known, err
+		}
 	}
 
-	t, err := c.start(ctx, s)
+	t, err := c.start(ctx, s, m)
 	if err != nil {
 		return nil, err
 	}
@@ -176,32 +196,39 @@ func (c *Cache) Table(ctx context.Context, req Request) (*Table, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	s.pending.IsPending = true
+
+	record, err := s.readRecord(ctx, s.tableID)
+	pending := outdatedTable(s.schema, record, beingComputed)
+	pending.IsPending = true
 	if known != nil {
-		s.pending.lists = known.lists
-		maps.Copy(s.pending.formulas, known.formulas)
+		pending.lists = known.lists
+		maps.Copy(pending.formulas, known.formulas)
 		for column := range known.formulas { // an imported table has no record of its formulas
-			s.pending.unknown[column] = Result{State: Outdated, Why: beingComputed}
+			pending.unknown[column] = Result{State: Outdated, Why: beingComputed}
 		}
 	}
-	return s.pending, nil
+	return pending, err
 }
 
 // start returns the task for a source, and starts it if necessary. It reads the repository before it returns,
 // since the caller may close that.
-func (c *Cache) start(ctx context.Context, s *source) (*task, error) {
+func (c *Cache) start(ctx context.Context, s *source, m *memory) (*task, error) {
 	if t := c.ask(s.id, nil); t != nil {
 		return t, nil
 	}
-	b, err := s.readBook(ctx)
-	if err != nil {
-		return nil, err
+	b := m.stored.Load()
+	if b == nil || b.root != s.state.Tree.Root() {
+		var err error
+		if b, err = s.readBook(ctx); err != nil {
+			return nil, err
+		}
+		m.stored.Store(b)
 	}
 
 	fresh := &task{done: make(chan struct{})}
 	t := c.ask(s.id, fresh)
 	if t == fresh {
-		go c.run(context.WithoutCancel(ctx), t, b, s.formID)
+		go c.run(context.WithoutCancel(ctx), t, b.with(func(t *bookTable) { t.apply(s.Edits) }), m)
 	}
 	return t, nil
 }
@@ -223,8 +250,10 @@ func (c *Cache) ask(id object.Hash, fresh *task) *task {
 	return t
 }
 
-func (c *Cache) run(ctx context.Context, t *task, b *book, formID object.Hash) {
+func (c *Cache) run(ctx context.Context, t *task, b *book, m *memory) {
 	defer close(t.done)
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	c.running <- struct{}{}
 	defer func() { <-c.running }()
 
@@ -240,10 +269,15 @@ func (c *Cache) run(ctx context.Context, t *task, b *book, formID object.Hash) {
 
 	ctx, cancel := context.WithTimeout(ctx, maxTime)
 	defer cancel()
-	t.tables = b.calculate(ctx)
-	latest := map[string]*Table{}
+	t.tables, m.model = b.calculate(ctx, m.model)
 	for id, table := range t.tables {
-		latest[id] = &Table{formulas: table.formulas, lists: table.lists, isPlain: table.isPlain}
+		m.latest.Store(id, &Table{formulas: table.formulas, lists: table.lists, isPlain: table.isPlain})
 	}
-	c.latest.Add(formID, latest)
+	size := cellsPerFile
+	if m.model != nil {
+		size += b.cells + m.model.size
+	} else {
+		m.stored.Store(nil) // it may be too large to keep
+	}
+	c.kept.Add(m.fileID, m, size)
 }

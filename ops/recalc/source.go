@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"aergo/format/form"
-	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/ops/display"
 	"aergo/ops/importer"
@@ -20,6 +19,7 @@ import (
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/derived"
+	"aergo/table/hiddenkey"
 	"aergo/table/largevalue"
 	"aergo/table/value"
 )
@@ -30,9 +30,10 @@ type source struct {
 	file    *display.File
 	state   query.Snapshot
 	tableID string
+	schema  *table.Schema
+	fileID  object.Hash // of the file's row, which has the form
+	formID  object.Hash // of the form, the erasures and the day
 	id      object.Hash // of all that the results depend on
-	formID  object.Hash
-	pending *Table // the answer until there are results
 }
 
 // openSource returns the workbook that holds the requested table, or nil if there is none.
@@ -45,16 +46,13 @@ func openSource(ctx context.Context, req Request) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &source{Request: req, file: formats.File, tableID: rows.ID(), formID: object.Sum(formats.File.Row)}
+	s := &source{Request: req, file: formats.File, tableID: rows.ID(), schema: formats.Schema, fileID: object.Sum(formats.File.Row)}
 	if s.state, err = req.Reader.State(ctx, req.Rev); err != nil {
 		return nil, err
 	}
-	today := time.Now().Format(time.DateOnly)
-	s.id = object.Sum(fmt.Appendf(nil, "%s %s %s %s %q", s.formID, s.state.Tree.Root(), rows.Version, today, req.Edits))
-
-	record, err := s.readRecord(ctx, s.tableID)
-	s.pending = outdatedTable(formats.Schema, record, beingComputed)
-	return s, err
+	s.formID = object.Sum(fmt.Appendf(nil, "%s %s %s", s.fileID, rows.Version, time.Now().Format(time.DateOnly)))
+	s.id = object.Sum(fmt.Appendf(nil, "%s %s %q", s.formID, s.state.Tree.Root(), req.Edits))
+	return s, nil
 }
 
 func (s *source) readRecord(ctx context.Context, tableID string) (*derived.Record, error) {
@@ -80,8 +78,10 @@ func outdatedTable(schema *table.Schema, record *derived.Record, why string) *Ta
 	return t
 }
 
-// book holds all that is needed to build a workbook, without a repository.
+// book holds all that is needed to build a workbook, without a repository. It is immutable.
 type book struct {
+	root     object.Hash // of the state
+	cells    int
 	format   string
 	form     form.Form
 	manifest workbook.Manifest
@@ -89,13 +89,21 @@ type book struct {
 	obstacle string       // why the workbook cannot be built, if it cannot
 }
 
-// bookTable is a table of a workbook, with the edits applied.
+// present returns the tables that are not gone.
+func (b *book) present() []*bookTable {
+	return slices.DeleteFunc(slices.Clone(b.tables), func(t *bookTable) bool { return t == nil })
+}
+
+// bookTable is a table of a workbook.
 type bookTable struct {
 	id, name string
 	schema   *table.Schema
 	record   *derived.Record
 	rows     []bookRow // by key
-	file     importer.File
+}
+
+func (t *bookTable) find(tuple []byte) (at int, ok bool) {
+	return slices.BinarySearchFunc(t.rows, tuple, func(row bookRow, tuple []byte) int { return bytes.Compare(row.Tuple, tuple) })
 }
 
 type bookRow struct {
@@ -105,7 +113,7 @@ type bookRow struct {
 }
 
 func (s *source) readBook(ctx context.Context) (*book, error) {
-	b := &book{format: s.file.Format}
+	b := &book{root: s.state.Tree.Root(), format: s.file.Format}
 	var err error
 	b.form, err = form.FromRow(s.file.Row, func(enc []byte) ([]byte, error) { return s.Reader.ReadValue(ctx, enc) })
 	if err == nil {
@@ -119,9 +127,8 @@ func (s *source) readBook(ctx context.Context) (*book, error) {
 		b.obstacle, ids = "the workbook cannot be read here", []string{s.tableID}
 	}
 
-	cells := 0
 	for _, id := range ids {
-		t, err := s.openTable(ctx, id, &cells)
+		t, err := s.openTable(ctx, id, &b.cells)
 		if plumbing.IsLacking(err) || errors.Is(err, plumbing.ErrOtherTable) {
 			b.obstacle, err = "this clone lacks a part of the workbook", nil
 		}
@@ -130,18 +137,18 @@ func (s *source) readBook(ctx context.Context) (*book, error) {
 		}
 		b.tables = append(b.tables, t)
 	}
-	if cells > maxCells {
+	if b.cells > maxCells {
 		b.obstacle = "the workbook is too large to compute here"
 	}
 
 	needsRows := b.obstacle == "" && b.mayHaveFormulasOrLists() ||
-		slices.ContainsFunc(b.tables, func(t *bookTable) bool { return t != nil && len(t.record.Fields()) > 0 })
+		slices.ContainsFunc(b.present(), func(t *bookTable) bool { return len(t.record.Fields()) > 0 })
 	if !needsRows {
 		b.obstacle = cmp.Or(b.obstacle, "the workbook has no formulas")
 		return b, ctx.Err()
 	}
-	for _, t := range b.tables {
-		if t != nil && (b.obstacle == "" || len(b.tables) == 1) {
+	for _, t := range b.present() {
+		if b.obstacle == "" || len(b.tables) == 1 {
 			if err := s.readRows(ctx, t); err != nil {
 				return nil, err
 			}
@@ -152,11 +159,7 @@ func (s *source) readBook(ctx context.Context) (*book, error) {
 
 // mayHaveFormulasOrLists reports whether the form may give a table a formula or a drop-down list.
 func (b *book) mayHaveFormulasOrLists() bool {
-	kind, err := formats.Workbook(b.format)
-	if err != nil {
-		return false
-	}
-	opened, err := kind.OpenBytes(b.form.Workbook)
+	opened, err := openBook(b.format, b.form.Workbook)
 	if err != nil {
 		return false
 	}
@@ -189,7 +192,7 @@ func (s *source) openTable(ctx context.Context, id string, cells *int) (*bookTab
 	return &bookTable{id: rows.ID(), name: name, schema: rows.Schema, record: record}, err
 }
 
-// readRows reads the rows of a table with their places in the file, and applies the edits.
+// readRows reads the rows of a table with their places in the file.
 func (s *source) readRows(ctx context.Context, t *bookTable) error {
 	reader, err := s.Reader.Table(ctx, t.name, s.Rev)
 	if err != nil {
@@ -197,15 +200,13 @@ func (s *source) readRows(ctx context.Context, t *bookTable) error {
 	}
 	var tuples [][]byte
 	c := reader.Rows(ctx)
-	add := query.ExpandRows(ctx, s.Reader, func(row query.Row) error {
-		t.rows = append(t.rows, bookRow{Row: derived.StoredRow(t.schema, row.Tuple, bytes.Clone(c.Stored())), data: bytes.Clone(row.Data)})
-		tuples = append(tuples, row.Tuple)
-		return nil
-	})
 	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
-		if err := add(query.Row{Table: t.name, Tuple: bytes.Clone(c.Tuple()), Data: c.Data()}); err != nil {
+		row, err := query.ExpandRow(ctx, s.Reader, query.Row{Table: t.name, Tuple: bytes.Clone(c.Tuple()), Data: c.Data()})
+		if err != nil {
 			return err
 		}
+		t.rows = append(t.rows, bookRow{Row: derived.StoredRow(t.schema, row.Tuple, bytes.Clone(c.Stored())), data: bytes.Clone(row.Data)})
+		tuples = append(tuples, row.Tuple)
 	}
 	if err := c.Err(); err != nil {
 		return err
@@ -222,38 +223,55 @@ func (s *source) readRows(ctx context.Context, t *bookTable) error {
 	for position, i := range order {
 		t.rows[i].position = position
 	}
-	t.apply(s.Edits)
 	return nil
+}
+
+// with returns a copy of the book, in which change has changed a copy of each table and its list of rows.
+func (b book) with(change func(*bookTable)) *book {
+	b.tables = slices.Clone(b.tables)
+	for i, t := range b.tables {
+		if t != nil {
+			b.tables[i] = &bookTable{t.id, t.name, t.schema, t.record, slices.Clone(t.rows)}
+			change(b.tables[i])
+		}
+	}
+	return &b
+}
+
+// dropValues leaves only the keys of the rows, unless the workbook recognizes them by their values.
+func (t *bookTable) dropValues() {
+	for i := 0; i < len(t.rows) && !hiddenkey.Is(t.schema.Key); i++ {
+		t.rows[i].data = nil
+	}
 }
 
 // apply applies the edits that concern the table. New rows follow all others.
 func (t *bookTable) apply(edits []Edit) {
-	byKey, end := make(map[string]bookRow, len(t.rows)), len(t.rows)
-	for _, row := range t.rows {
-		byKey[string(row.Tuple)] = row
-	}
-	var changed []bookRow
+	isReplaced, changed, end := map[string]bool{}, map[string]bookRow{}, len(t.rows)
 	for _, e := range edits {
-		row, exists := byKey[string(e.Tuple)]
+		at, exists := t.find(e.Tuple)
 		if e.Table != t.name || e.Tuple != nil && !exists {
 			continue
 		}
-		delete(byKey, string(e.Tuple))
-		if !exists {
-			row, end = bookRow{Row: derived.Row{Values: map[string][]byte{}}, position: end}, end+1
+		row := bookRow{Row: derived.Row{Values: map[string][]byte{}}, position: end}
+		if exists {
+			row = t.rows[at]
+		} else {
+			end++
 		}
+		isReplaced[string(e.Tuple)], isReplaced[string(e.NewTuple)] = true, true
 		if e.NewTuple != nil {
-			changed = append(changed, t.edited(row, e))
+			changed[string(e.NewTuple)] = t.edited(row, e)
 		}
 	}
-	for _, row := range changed {
-		byKey[string(row.Tuple)] = row
-	}
-	t.rows = slices.SortedFunc(maps.Values(byKey), func(a, b bookRow) int { return bytes.Compare(a.Tuple, b.Tuple) })
+	t.rows = slices.DeleteFunc(t.rows, func(row bookRow) bool { return isReplaced[string(row.Tuple)] })
+	t.rows = slices.AppendSeq(t.rows, maps.Values(changed))
+	slices.SortFunc(t.rows, func(a, b bookRow) int { return bytes.Compare(a.Tuple, b.Tuple) })
 }
 
 func (t *bookTable) edited(row bookRow, e Edit) bookRow {
 	fields := table.FieldList(row.data)
+	row.Values = maps.Clone(row.Values)
 	for _, f := range e.Fields {
 		if c, ok := t.schema.Column(f.Name); ok {
 			row.Values[c.Field()] = f.Enc

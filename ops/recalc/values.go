@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/format"
 	"aergo/format/formula/eval"
 	"aergo/format/numfmt"
 	"aergo/format/workbook"
@@ -34,6 +35,39 @@ func valueOf(c *workbook.Cell) eval.Value {
 		}
 	}
 	return eval.Value{Kind: eval.Text, Text: c.Text}
+}
+
+// firstYear is the first year in which all spreadsheets have the same dates.
+const firstYear = 1905
+
+// cellOf returns the cell that a workbook has for a value of the column, in a row with the given trait. It is
+// a guess if that depends on the cell's format or its neighbors: the text 1010 may be stored as a number.
+func (c *column) cellOf(enc []byte, trait workbook.Trait) (out format.SheetCell, isMoment, isGuess bool) {
+	out.Text = string(value.AppendPlain(nil, enc))
+	layout, hasTextDates := c.table.gap.TextDates[c.number]
+	switch {
+	case workbook.IsNothing(enc) || out.Text == "":
+		out.Text, out.IsError = trait.Error, trait.Error != ""
+	case trait.Text:
+		out.IsText = true
+	case value.KindOf(enc) == value.KindBool: // its text tells
+	case workbook.AsNumber(enc) != "":
+		isGuess = !workbook.IsExact(out.Text)
+		out.Text, _ = workbook.Number(out.Text) // AsNumber has checked it
+	case hasTextDates:
+		out.Text, out.IsText, isGuess = string(layout.Append(nil, []byte(out.Text))), true, true
+	case c.Type.IsDate():
+		m, ok := workbook.AsMoment(enc)
+		isGuess = !ok || m.At.Nanosecond() != 0 || m.Type != value.TypeTime && m.At.Year() < firstYear
+		out.Text, isMoment = strings.Replace(out.Text, "T", " ", 1), true
+	default:
+		out.IsText, isGuess = true, trait.Bool
+		if first := out.Text[0]; first == '-' || first >= '0' && first <= '9' {
+			_, isDays := daysOf(out.Text)
+			isGuess = isDays || workbook.IsPlainNumber(out.Text)
+		}
+	}
+	return out, isMoment, isGuess
 }
 
 // daysOf returns the number by which a spreadsheet stores a date, a time or a duration.
@@ -92,13 +126,13 @@ func encodeResult(v eval.Value, t value.Type) []byte {
 // of mixed values stores numbers and dates as texts.
 func isSameResult(v eval.Value, saved *cell) bool {
 	if v.Kind != eval.Number {
-		return strings.EqualFold(strings.TrimSpace(v.String()), strings.TrimSpace(saved.text))
+		return strings.EqualFold(strings.TrimSpace(v.String()), strings.TrimSpace(saved.Text))
 	}
 	const second = 1.0 / (24 * 60 * 60)
-	if days, ok := daysOf(saved.text); ok {
+	if days, ok := daysOf(saved.Text); ok {
 		return math.Abs(v.Number-days) <= second
 	}
 	const precision = 1e-9
-	n, err := strconv.ParseFloat(saved.text, 64)
+	n, err := strconv.ParseFloat(saved.Text, 64)
 	return err == nil && math.Abs(v.Number-n) <= precision*max(1, math.Abs(n))
 }
