@@ -2,6 +2,7 @@ package sheet
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -19,19 +20,17 @@ const (
 )
 
 // Cache is shared by the sheet sessions of a process. It holds the row orders of filtered or sorted sheets
-// ([View]), the columns of the tables that were sorted or searched, the blocks known to have no open cells,
+// ([View]), the columns of the tables that were sorted or searched, what else was derived from a block,
 // and locks. The zero value is ready to use. It is safe for concurrent use, also across repositories.
 type Cache struct {
 	formats           display.Cache
 	workbooks         recalc.Cache
 	results, segments lruList
-	series            lruList
+	derived           lruList       // see remember
 	maxSegmentBytes   int           // replaces segmentBytes in tests
 	topRows           int           // replaces topRows in tests
 	resultsWait       time.Duration // replaces resultsWait in tests
-
-	mu    sync.Mutex
-	locks map[object.Hash]chan struct{}
+	locks             sync.Map      // of chan struct{}, by name
 }
 
 // lruList holds values by name, and drops the least recently used first.
@@ -73,6 +72,21 @@ func (l *lruList) put(e cacheEntry, othersBytes int) {
 	l.entries = append(slices.Delete(l.entries, 0, first), e)
 }
 
+// remember returns the result of compute, which depends only on the table in the session's block and on what
+// name says. It is kept until its room is needed, but never used after an erasure.
+func remember[T any](g *grid, name string, compute func() (_ T, sizeBytes int, _ error)) (T, error) {
+	all := &g.session.cache.derived
+	name = fmt.Sprintln(g.cacheName(), g.session.head.ID, g.Version, name)
+	if known, ok := all.get(name).(T); ok {
+		return known, nil
+	}
+	v, size, err := compute()
+	if err == nil {
+		all.put(cacheEntry{name, v, size}, cacheBytes)
+	}
+	return v, err
+}
+
 // lockScans acquires the lock under which tables are scanned. One scan at a time bounds the memory, and lets
 // a second request for the same view wait for the first.
 func (c *Cache) lockScans(ctx context.Context) (done func(), err error) {
@@ -81,16 +95,8 @@ func (c *Cache) lockScans(ctx context.Context) (done func(), err error) {
 
 // lock acquires the lock for a name. Calling done releases it.
 func (c *Cache) lock(ctx context.Context, name object.Hash) (done func(), err error) {
-	c.mu.Lock()
-	if c.locks == nil {
-		c.locks = map[object.Hash]chan struct{}{}
-	}
-	if c.locks[name] == nil {
-		c.locks[name] = make(chan struct{}, 1)
-	}
-	sem := c.locks[name]
-	c.mu.Unlock()
-
+	stored, _ := c.locks.LoadOrStore(name, make(chan struct{}, 1))
+	sem := stored.(chan struct{})
 	select {
 	case sem <- struct{}{}:
 		return func() { <-sem }, nil

@@ -71,7 +71,7 @@ func (d *Session) Choices(ctx context.Context, tableName, column, search string)
 // listChoices returns the values of a workbook's drop-down list. A value that equals search comes first, and
 // then those that begin with it.
 func (g *grid) listChoices(ctx context.Context, c *Column, search string) (Choices, error) {
-	if _, err := g.withResults(ctx, true); err != nil {
+	if _, err := g.session.withResults(ctx, g.Name, true); err != nil {
 		return Choices{}, err
 	}
 
@@ -96,17 +96,14 @@ func (g *grid) listChoices(ctx context.Context, c *Column, search string) (Choic
 
 func (d *Session) referenceChoices(ctx context.Context, tableName, search string) (Choices, error) {
 	out := Choices{Items: []Choice{}}
-	g, err := d.openGrid(ctx, tableName)
-	if err != nil || g.keyColumns != 1 {
+	b, err := d.newWindowBuilder(ctx, tableName)
+	if err != nil || b.keyColumns != 1 {
 		return out, err
 	}
+	g := b.grid
 	key := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Key })
 	title := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Title })
 
-	b, err := g.newWindowBuilder(ctx)
-	if err != nil {
-		return out, err
-	}
 	view := View{Search: search, searched: [2]string{g.columns[key].Name, g.columns[max(title, 0)].Name}}
 	ids, total, err := b.selectRows(ctx, Request{View: view, Count: maxChoices})
 	if err != nil {
@@ -116,15 +113,18 @@ func (d *Session) referenceChoices(ctx context.Context, tableName, search string
 	if err != nil {
 		return out, err
 	}
-	exact, err := g.findRowWithKey(ctx, g.columns[key], search)
+	out.More = total > len(ids)
+
+	typed, _ := g.columns[key].parse(g.columns[key].typingFormat(nil, false), search, nil) // other texts are no key
+	tuple, stored, err := g.rowWithKey(ctx, typed)
 	if err != nil {
 		return out, err
 	}
-
-	out.More = total > len(ids)
-	for _, id := range slices.Concat(exact, ids, b.tail) {
-		row := &Row{ID: id}
-		values, err := b.committedValues(ctx, row)
+	if stored != nil { // it is offered first, so that typing 1 does not choose 10
+		ids = slices.Insert(ids, 0, hex.EncodeToString(tuple))
+	}
+	for _, id := range append(ids, b.tail...) {
+		row, values, err := b.committedRow(ctx, id)
 		if err != nil {
 			return out, err
 		}
@@ -142,20 +142,14 @@ func (d *Session) referenceChoices(ctx context.Context, tableName, search string
 	return out, nil
 }
 
-// findRowWithKey returns the ID of the row whose key is text, if there is such a row. It is offered first, so
-// that typing 1 does not choose 10.
-func (g *grid) findRowWithKey(ctx context.Context, key *Column, text string) (ids []string, err error) {
-	enc, _ := key.parse(key.typingFormat(nil, false), text, nil) // other texts are no key
-	part, ok := format.KeyOf(key.declared.Type, enc)
-	if !ok {
-		return nil, nil
+// rowWithKey returns the committed row, or nil, that has an encoded value in the table's only key column.
+func (g *grid) rowWithKey(ctx context.Context, enc []byte) (tuple, stored []byte, err error) {
+	key := g.columns[slices.IndexFunc(g.columns, func(c *Column) bool { return c.Key })]
+	if part, ok := format.KeyOf(key.declared.Type, enc); ok {
+		tuple = rowkey.Append(nil, part)
+		stored, err = g.storedRow(ctx, g.session.head.ID, tuple)
 	}
-	tuple := rowkey.Append(nil, part)
-	row, err := g.storedRow(ctx, g.session.head.ID, tuple)
-	if row == nil {
-		return nil, err
-	}
-	return []string{hex.EncodeToString(tuple)}, nil
+	return tuple, stored, err
 }
 
 // nameReferences sets row.Names. A partial clone may lack the other table, and then shows only keys.
@@ -167,9 +161,6 @@ func (g *grid) nameReferences(ctx context.Context, row *Row, values [][]byte) er
 		name, err := g.session.titleOf(ctx, c.References, values[i])
 		if err != nil && !plumbing.IsLacking(err) && !errors.Is(err, plumbing.ErrOtherTable) && !errors.Is(err, query.ErrNoTable) {
 			return err
-		}
-		if name != "" && row.Names == nil {
-			row.Names = map[int]string{}
 		}
 		if name != "" {
 			row.Names[i] = name
@@ -184,13 +175,11 @@ func (d *Session) titleOf(ctx context.Context, tableName string, key []byte) (st
 	if err != nil || g.keyColumns != 1 {
 		return "", err
 	}
-	keyColumn := g.columns[slices.IndexFunc(g.columns, func(c *Column) bool { return c.Key })]
 	title := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Title })
-	part, ok := format.KeyOf(keyColumn.declared.Type, key)
-	if !ok || title < 0 {
+	if title < 0 {
 		return "", nil
 	}
-	stored, err := g.storedRow(ctx, d.head.ID, rowkey.Append(nil, part))
+	_, stored, err := g.rowWithKey(ctx, key)
 	enc, _ := table.Lookup(stored, g.columns[title].field)
 	text, _ := value.AsText(enc)
 	return inputerr.Abbreviate(string(text)), err

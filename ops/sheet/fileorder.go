@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"fmt"
 	"slices"
 
 	"aergo/ops/importer"
-	"aergo/ops/plumbing"
 )
 
 // maxFileOrderRows is the size of the largest table that a sheet shows in the order of its working file. That
@@ -18,29 +16,6 @@ const maxFileOrderRows = 100_000
 // fileOrder holds the rank of each row in a table's working file, by its encoded key. It is nil if the file
 // has the order of the keys.
 type fileOrder map[string][]byte
-
-// loadFileOrder sets g.fileOrder.
-func (g *grid) loadFileOrder(ctx context.Context) error {
-	cache := g.session.cache
-	name := fmt.Sprintf("%s file order %s", g.cacheName(), g.session.head.Header.State)
-	if known, ok := cache.results.get(name).(fileOrder); ok {
-		g.fileOrder = known
-		return nil
-	}
-	order, err := g.readFileOrder(ctx)
-	if plumbing.IsLacking(err) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	const rowBytes = 80
-	g.fileOrder = order
-	if order != nil {
-		cache.results.put(cacheEntry{name, order, rowBytes * len(order)}, cacheBytes)
-	}
-	return nil
-}
 
 // readLayout returns the layout of the table's file, and the table's keys. The layout is nil if the table is
 // too large, or if no layout is stored and mayBeEmpty is false.
@@ -70,18 +45,19 @@ func (g *grid) readLayout(ctx context.Context, mayBeEmpty bool) (_ *importer.Lay
 	return layouts.Of(g.ID(), path), tuples, nil
 }
 
-func (g *grid) readFileOrder(ctx context.Context) (fileOrder, error) {
+func (g *grid) readFileOrder(ctx context.Context) (_ fileOrder, sizeBytes int, _ error) {
 	layout, tuples, err := g.readLayout(ctx, false)
 	if layout == nil {
-		return nil, err
+		return nil, 0, err
 	}
 	indexes, err := layout.Order(ctx, tuples, true)
 	if err != nil || slices.IsSorted(indexes) {
-		return nil, err
+		return nil, 0, err
 	}
 	order := make(fileOrder, len(indexes))
 	for position, i := range indexes {
 		order[string(tuples[i])] = binary.BigEndian.AppendUint32(nil, uint32(position))
 	}
-	return order, nil
+	const rowBytes = 80
+	return order, rowBytes * len(order), nil
 }

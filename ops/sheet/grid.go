@@ -14,7 +14,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/recalc"
-	"aergo/ops/resolve"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -36,11 +35,10 @@ type grid struct {
 	columns    []*Column
 	keyColumns int // number of key columns among columns
 	keyless    bool
-	mayLoseKey bool             // the key is a guess that the user's draft can disprove
-	counters   change.Counters  // by field name
-	fileOrder  fileOrder        // set by newWindowBuilder
-	results    *recalc.Table    // set by withResults, and for edits
-	adviser    *resolve.Adviser // set by markOpen
+	mayLoseKey bool            // the key is a guess that the user's draft can disprove
+	counters   change.Counters // by field name
+	fileOrder  fileOrder       // set by newWindowBuilder
+	results    *recalc.Table   // set by withResults, and for edits
 }
 
 // openGrid opens a table by its name or its ID. An open page uses the ID, which outlasts a rename.

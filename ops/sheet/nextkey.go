@@ -71,17 +71,12 @@ func (g *grid) findSeries(ctx context.Context, drafts []Draft) (*series, error) 
 	if g.numberedColumn() == nil {
 		return nil, nil
 	}
-	name := fmt.Sprintf("%s series %s", g.cacheName(), g.session.head.Header.State)
-	committed, ok := g.session.cache.series.get(name).(*series)
-	if !ok {
-		var err error
-		if committed, err = g.readSeries(ctx); err != nil {
-			return nil, err
-		}
-		g.session.cache.series.put(cacheEntry{name: name, value: committed}, 0)
-	}
+	committed, err := remember(g, "series", func() (*series, int, error) {
+		s, err := g.readSeries(ctx)
+		return s, 0, err
+	})
 	if committed == nil {
-		return nil, nil
+		return nil, err
 	}
 
 	s := *committed
@@ -93,7 +88,7 @@ func (g *grid) findSeries(ctx context.Context, drafts []Draft) (*series, error) 
 			}
 		}
 	}
-	return &s, nil
+	return &s, err
 }
 
 // readSeries returns the series to which most committed keys belong, or nil.

@@ -33,75 +33,91 @@ type Option struct {
 	Size  string `json:"size,omitempty"` // what choosing it would discard or apply
 }
 
-// openRows returns the table's cells that have undecided merge conflicts, by the IDs of their rows.
+// conflictBytes is about the size of a conflict in memory, without its values.
+const conflictBytes = 1 << 10
+
+// openRows returns the table's cells that have undecided merge conflicts, by the IDs of their rows. The
+// caller must not change them.
 func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, error) {
 	d := g.session
-	name := "open " + d.head.ID.String()
-	records, known := d.cache.results.get(name).(*explain.Records)
-	if !known {
-		var err error
-		if records, err = explain.RecordsAt(ctx, d.ledger, d.head); plumbing.IsLacking(err) {
-			return map[string][]*explain.OpenRecord{}, nil
-		} else if err != nil {
-			return nil, err
+	rows, err := remember(g, "conflicts", func() (map[string][]*explain.OpenRecord, int, error) {
+		records, err := explain.RecordsAt(ctx, d.ledger, d.head)
+		if err != nil {
+			return nil, 0, err
 		}
-		if len(records.Cells) == 0 { // cache only empty results, since values may be erased later
-			d.cache.results.put(cacheEntry{name: name, value: records}, cacheBytes)
+		cells, err := explain.GroupsAt(ctx, d.ledger, d.head).Fold(records.Cells)
+		rows := map[string][]*explain.OpenRecord{}
+		for _, o := range cells {
+			if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == g.ID() {
+				id := hex.EncodeToString(tuple)
+				rows[id] = append(rows[id], o)
+			}
 		}
+		return rows, conflictBytes * len(cells), err
+	})
+	if plumbing.IsLacking(err) {
+		return nil, nil
 	}
+	return rows, err
+}
 
-	cells, err := explain.GroupsAt(ctx, d.ledger, d.head).Fold(records.Cells)
+// OpenCells returns the conflicts of a row.
+func (d *Session) OpenCells(ctx context.Context, tableName, rowID string) ([]exchange.OpenCell, error) {
+	g, err := d.openGrid(ctx, tableName)
 	if err != nil {
 		return nil, err
 	}
-	rows := map[string][]*explain.OpenRecord{}
-	for _, o := range cells {
-		if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == g.ID() {
-			id := hex.EncodeToString(tuple)
-			rows[id] = append(rows[id], o)
-		}
+	open, err := g.openRows(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return rows, nil
+	return explain.Describe(ctx, d.ledger, display.DescribeFormConflict, d.head, open[rowID])
 }
 
-// countConflicts counts the conflicts that merges have left, as their list does, and the rows of the user's
-// draft that must be reviewed.
-func (b *windowBuilder) countConflicts() (n int) {
-	for _, id := range b.conflicts() {
-		n += max(len(b.open[id]), 1)
-	}
-	return n
-}
-
-// markOpen adds to row, for each of its unresolved conflicts in cells, the values among which the user can
-// choose.
-func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenRecord) error {
-	if len(cells) == 0 {
+// markOpen adds to rows, for each of their unresolved conflicts, the values among which the user can choose.
+func (b *windowBuilder) markOpen(ctx context.Context, rows []*Row) error {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(row *Row) bool { return b.open[row.ID] == nil })
+	if len(rows) == 0 {
 		return nil
 	}
-	described, err := explain.Describe(ctx, g.session.ledger, display.DescribeFormConflict, g.session.head, cells)
+	// Advice tries the choices out, as the repository's user and by its present rights. The page asks for the
+	// same rows again after each edit.
+	d, ids := b.session, lists.Map(rows, func(row *Row) string { return row.ID })
+	current, _ := d.r.CurrentBranch(ctx) // the adviser reports the error
+	name := fmt.Sprintln("advice", current.ID, current.Head, d.r.Opts.Identity, len(d.r.Config().Remotes), d.ledger.Directory.ID, ids)
+	advised, err := remember(b.grid, name, func() ([]exchange.OpenCell, int, error) { return b.advise(ctx, ids) })
 	if err != nil {
 		return err
 	}
 
-	if g.adviser == nil {
-		if g.adviser, err = resolve.NewAdviser(ctx, g.session.r, g.session.head.ID.String()); err != nil {
-			return err
+	for _, row := range rows {
+		for i, o := range b.open[row.ID] {
+			at := slices.IndexFunc(b.columns, func(c *Column) bool { return !c.Key && c.field == o.Field })
+			switch {
+			case o.Field == cellmerge.Existence || o.IsHidden && row.Open == nil:
+				row.Open = d.cellOptions(advised[i], nil, nil)
+			case at >= 0 && !o.IsHidden:
+				row.mark(at).Open = d.cellOptions(advised[i], b.columns[at], rowkey.Append(nil, advised[i].Key...))
+			}
 		}
-	}
-	for i, o := range cells {
-		if err := g.adviser.Advise(ctx, &described[i]); err != nil {
-			return err
-		}
-		at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.field == o.Field })
-		switch {
-		case o.Field == cellmerge.Existence || o.IsHidden && row.Open == nil:
-			row.Open = g.session.cellOptions(described[i], nil, nil)
-		case at >= 0 && !o.IsHidden:
-			row.mark(at).Open = g.session.cellOptions(described[i], g.columns[at], rowkey.Append(nil, described[i].Key...))
-		}
+		advised = advised[len(b.open[row.ID]):]
 	}
 	return nil
+}
+
+// advise describes the conflicts of some rows, with the choices that would be refused.
+func (b *windowBuilder) advise(ctx context.Context, ids []string) (_ []exchange.OpenCell, sizeBytes int, _ error) {
+	d := b.session
+	adviser, err := resolve.NewAdviser(ctx, d.r, d.head.ID.String())
+	if err != nil {
+		return nil, 0, err
+	}
+	records := slices.Concat(lists.Map(ids, func(id string) []*explain.OpenRecord { return b.open[id] })...)
+	cells, err := explain.Describe(ctx, d.ledger, display.DescribeFormConflict, d.head, records)
+	for i := 0; i < len(cells) && err == nil; i++ {
+		err = adviser.Advise(ctx, &cells[i])
+	}
+	return cells, conflictBytes * len(cells), err
 }
 
 // cellOptions returns the choices of a conflict that need no typing, starting with the value that the table

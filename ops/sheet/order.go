@@ -102,6 +102,7 @@ type sorter struct {
 	filter     *rowFilter
 	sortColumn int // column index; -1 sorts as the file does, or by key
 	descending bool
+	overlay    func(tuple []byte, values [][]byte) // if not nil, add calls it to replace values of a row
 
 	// The remaining fields are reusable buffers.
 	selected   []int
@@ -131,10 +132,13 @@ func (s *sorter) add(list []span, d *rowDecoder, tuple, row []byte) ([]span, err
 		return list, nil
 	}
 	values, err := d.decode(tuple, row)
+	if err == nil && s.overlay != nil {
+		s.overlay(tuple, values)
+	}
 	if err != nil || !s.filter.matches(tuple, values) {
 		return list, err
 	}
-	var rank []byte
+	rank := s.grid.fileOrder[string(tuple)]
 	if s.sortColumn >= 0 {
 		rank = s.filter.appendRank(nil, s.grid.columns[s.sortColumn], values[s.sortColumn])
 	}

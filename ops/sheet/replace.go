@@ -84,8 +84,7 @@ type replacer struct {
 }
 
 func (s *replacer) replaceInRow(ctx context.Context, id string) error {
-	row := &Row{ID: id}
-	values, err := s.committedValues(ctx, row)
+	_, values, err := s.committedRow(ctx, id)
 	if err != nil {
 		return err
 	}

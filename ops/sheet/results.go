@@ -22,7 +22,7 @@ const formulasWait = 20 * time.Second
 
 // readResults completes a request for the formulas of the table's workbook, and makes it.
 func (g *grid) readResults(ctx context.Context, req recalc.Request) (*recalc.Table, error) {
-	if !g.isInWorkbook() {
+	if g.formats.File == nil || !g.formats.File.IsWorkbook {
 		return nil, nil
 	}
 	d := g.session
@@ -31,19 +31,14 @@ func (g *grid) readResults(ctx context.Context, req recalc.Request) (*recalc.Tab
 	return d.cache.workbooks.Table(ctx, req)
 }
 
-func (g *grid) isInWorkbook() bool { return g.formats.File != nil && g.formats.File.IsWorkbook }
-
 // withResults is like newWindowBuilder. It also gets the formulas and drop-down lists of the table's
 // workbook, with the user's draft applied, and describes them in the columns.
-func (g *grid) withResults(ctx context.Context, wantsLists bool) (*windowBuilder, error) {
-	b, err := g.newWindowBuilder(ctx)
+func (d *Session) withResults(ctx context.Context, tableName string, wantsLists bool) (*windowBuilder, error) {
+	b, err := d.newWindowBuilder(ctx, tableName)
 	if err != nil {
 		return nil, err
 	}
-	if !b.isInWorkbook() {
-		return b, nil
-	}
-	wait := cmp.Or(b.session.cache.resultsWait, b.session.resultsWait, resultsWait)
+	wait := cmp.Or(d.cache.resultsWait, d.resultsWait, resultsWait)
 	b.results, err = b.readResults(ctx, recalc.Request{Edits: b.ownEdits(), Wait: wait, WantsLists: wantsLists})
 	for _, c := range b.columns {
 		c.Formula = b.results.Formula(c.Name)
@@ -136,21 +131,13 @@ func (b *windowBuilder) sortByResults(ctx context.Context, v View) (*rowOrder, e
 	}
 	s.rowOrder = &rowOrder{}
 	decoder, c := b.newRowDecoder(nil), b.Rows(ctx)
+	s.overlay = func(tuple []byte, values [][]byte) {
+		b.overlayResults(hex.EncodeToString(tuple), values, dropOutdated(values))
+	}
 	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
-		values, err := decoder.decode(c.Tuple(), c.Stored())
-		if err != nil {
+		if s.rows, err = s.add(s.rows, decoder, c.Tuple(), c.Stored()); err != nil {
 			return nil, err
 		}
-		values = slices.Clone(values) // the decoder reuses its buffers
-		b.overlayResults(hex.EncodeToString(c.Tuple()), values, dropOutdated(values))
-		if !s.filter.matches(c.Tuple(), values) {
-			continue
-		}
-		rank := b.fileOrder[string(c.Tuple())]
-		if s.sortColumn >= 0 {
-			rank = s.filter.appendRank(nil, b.columns[s.sortColumn], values[s.sortColumn])
-		}
-		s.rows = append(s.rows, s.appendRow(rank[:min(len(rank), maxSortBytes)], c.Tuple()))
 	}
 	slices.SortFunc(s.rows, s.compare)
 	s.total = len(s.rows)

@@ -194,3 +194,23 @@ func TestADraftRefusesValuesForFormulas(t *testing.T) {
 		t.Errorf("the row's recall is undone by %+v", undo)
 	}
 }
+
+func TestResultsForgetAnErasedValue(t *testing.T) {
+	s := newOrderShop(t, "xlsx")
+	repotest.Apply(t, s.r, `{"op":"put","table":"products","key":"Rye","fields":{"Price":777}}`)
+	repotest.Commit(t, s.r, "A secret price")
+	secret := repotest.Head(t, s.r)
+	s.wantColumn("Bo", Request{}, "Price", "=4.5 =777 =4.5")
+	repotest.Apply(t, s.r, `{"op":"put","table":"products","key":"Rye","fields":{"Price":6}}`)
+	repotest.Commit(t, s.r, "Another price")
+	_, err := s.r.Erase(t.Context(), repo.EraseRequest{Table: "products", Key: "Rye", Reason: "a secret"})
+	must.Do(t, err)
+
+	d, err := Open(t.Context(), s.r.Inside(), &s.cache, Viewer{Branch: "master", At: secret})
+	must.Do(t, err)
+	w, err := d.Window(t.Context(), Request{Table: "prices", Count: 9})
+	must.Do(t, err)
+	if shown := strings.Join(w.Rows[1].Cells, "|"); strings.Contains(shown, "777") {
+		t.Errorf("the row is %s", shown)
+	}
+}

@@ -139,7 +139,7 @@ func (g *grid) widenColumns(ctx context.Context, parts []state.Part, wanted []bo
 		return wanted, nil
 	}
 	all := slices.Repeat([]bool{true}, len(g.columns))
-	sample, err := g.newSegmentReader(all).read(ctx, parts[len(parts)/2])
+	sample, err := g.readSegment(ctx, parts[len(parts)/2], all, newSegment(len(all)))
 	if err != nil {
 		return nil, err
 	}
@@ -181,9 +181,9 @@ func (g *grid) loadSegments(ctx context.Context, set *segmentSet, parts []state.
 
 	tasks := slices.Collect(slices.Chunk(missing, partsPerTask))
 	err := parallel.Each(ctx, runtime.GOMAXPROCS(0), len(tasks), func(task int) (err error) {
-		reader := g.newSegmentReader(wanted)
+		scratch := newSegment(len(wanted))
 		for _, i := range tasks[task] {
-			if segments[i], err = reader.read(ctx, parts[i]); err != nil {
+			if segments[i], err = g.readSegment(ctx, parts[i], wanted, scratch); err != nil {
 				return err
 			}
 		}
@@ -192,50 +192,26 @@ func (g *grid) loadSegments(ctx context.Context, set *segmentSet, parts []state.
 	return segments, cmp.Or(err, ctx.Err())
 }
 
-// segmentReader decodes ranges of a table's rows into segments, which hold them by column. It is not safe for
-// concurrent use.
-type segmentReader struct {
-	grid    *grid
-	wanted  []bool
-	decoder *rowDecoder
-	folder  rowFilter
-	scratch segment // grows once, so that each segment is allocated at its final size
-}
-
-func (g *grid) newSegmentReader(wanted []bool) *segmentReader {
-	return &segmentReader{grid: g, wanted: wanted, decoder: g.newRowDecoder(wanted), scratch: *newSegment(len(g.columns))}
-}
-
-func (r *segmentReader) read(ctx context.Context, part state.Part) (*segment, error) {
-	_, rows := r.grid.State()
+// readSegment decodes the wanted columns of the rows in a part of the state. The scratch segment grows
+// once, so that each segment is allocated at its final size.
+func (g *grid) readSegment(ctx context.Context, part state.Part, wanted []bool, scratch *segment) (*segment, error) {
+	_, rows := g.State()
+	decoder, filter := g.newRowDecoder(wanted), rowFilter{columns: g.columns, reads: wanted}
 	var rowErr error
 	err := part.Range(ctx, rows, func(key, row []byte) {
-		if rowErr == nil {
-			rowErr = r.add(key[len(rows.From):], row)
-		}
+		values, err := decoder.decode(key[len(rows.From):], row)
+		filter.appendRow(scratch, key[len(rows.From):], values)
+		rowErr = cmp.Or(rowErr, err)
 	})
 
-	s, from := newSegment(len(r.wanted)), &r.scratch
-	s.keys = from.keys.Clone()
-	from.keys.Reset()
+	s := newSegment(len(wanted))
+	s.keys = scratch.keys.Clone()
+	scratch.keys.Reset()
 	for i := range s.values {
-		s.values[i] = from.values[i].Clone()
-		from.values[i].Reset()
-		s.texts[i] = slices.Clone(from.texts[i])
-		from.texts[i] = from.texts[i][:0]
+		s.values[i] = scratch.values[i].Clone()
+		scratch.values[i].Reset()
+		s.texts[i] = slices.Clone(scratch.texts[i])
+		scratch.texts[i] = scratch.texts[i][:0]
 	}
 	return s, cmp.Or(err, rowErr)
-}
-
-func (r *segmentReader) add(tuple, row []byte) error {
-	values, err := r.decoder.decode(tuple, row)
-	s := &r.scratch
-	s.keys.Append(tuple)
-	for i, enc := range values {
-		if r.wanted[i] {
-			s.values[i].Append(enc)
-			s.texts[i] = append(r.folder.appendSearchText(s.texts[i], r.grid.columns[i], tuple, enc), cellEnd)
-		}
-	}
-	return err
 }

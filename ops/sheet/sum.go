@@ -27,16 +27,12 @@ type Summary struct {
 // Summarize adds up the cells in the rows that req selects, in the columns with indexes left through right.
 // req may select more than MaxRows rows.
 func (d *Session) Summarize(ctx context.Context, req Request, left, right int) (Summary, error) {
-	g, err := d.openGrid(ctx, req.Table)
+	b, err := d.withResults(ctx, req.Table, false)
 	if err != nil {
 		return Summary{}, err
 	}
-	if req.From < 0 || req.Count < 0 || left < 0 || left > right || right >= len(g.columns) {
+	if req.From < 0 || req.Count < 0 || left < 0 || left > right || right >= len(b.columns) {
 		return Summary{}, userErrorf("select the cells again", "the selection is outside table %s", req.Table)
-	}
-	b, err := g.withResults(ctx, false)
-	if err != nil {
-		return Summary{}, err
 	}
 
 	s := &summer{windowBuilder: b, left: left, right: right}
@@ -79,8 +75,7 @@ type summer struct {
 
 func (s *summer) addRows(ctx context.Context, ids []string) error {
 	for _, id := range ids {
-		row := &Row{ID: id}
-		values, err := s.committedValues(ctx, row)
+		row, values, err := s.committedRow(ctx, id)
 		if err != nil {
 			return err
 		}

@@ -102,21 +102,20 @@ func (g *grid) newRowFilter(v View) (*rowFilter, error) {
 
 // matches reports whether a row meets all column conditions and word searches of the sheet's filter.
 func (rf *rowFilter) matches(tuple []byte, values [][]byte) bool {
-	for _, t := range rf.tests {
-		if !t.passes(values[t.column]) {
-			return false
+	s := newSegment(len(values))
+	rf.appendRow(s, tuple, values)
+	return len(rf.selectRows(nil, s)) > 0
+}
+
+// appendRow adds a row to a segment, with the columns that the filter reads.
+func (rf *rowFilter) appendRow(s *segment, tuple []byte, values [][]byte) {
+	s.keys.Append(tuple)
+	for i, enc := range values {
+		if rf.reads[i] {
+			s.values[i].Append(enc)
+			s.texts[i] = append(rf.appendSearchText(s.texts[i], rf.columns[i], tuple, enc), cellEnd)
 		}
 	}
-	for _, t := range rf.words {
-		found := slices.ContainsFunc(t.columns, func(i int) bool {
-			rf.folded = rf.appendSearchText(rf.folded[:0], rf.columns[i], tuple, values[i])
-			return bytes.Contains(rf.folded, t.word)
-		})
-		if found != t.want {
-			return false
-		}
-	}
-	return true
 }
 
 // selectRows appends the positions of the rows in s that pass the filter.

@@ -129,17 +129,16 @@ func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 	if req.From < 0 || req.Count < 0 || req.Count > MaxRows {
 		return Window{}, userError{plumbing.ErrTooLarge, fmt.Sprintf("a request can return at most %d rows", MaxRows), "lower the limit"}
 	}
-	g, err := d.openGrid(ctx, req.Table)
+	p, err := d.withResults(ctx, req.Table, false)
 	if err != nil {
 		return Window{}, err
 	}
-	w := Window{Table: g.Name, TableID: g.ID(), Block: d.head.ID, Columns: g.columns, Rows: []*Row{}}
-	p, err := g.withResults(ctx, false)
-	if err != nil {
-		return w, err
-	}
 
-	w.Pending, w.Conflicts = []Tally{}, p.countConflicts()
+	g := p.grid
+	w := Window{Table: g.Name, TableID: g.ID(), Block: d.head.ID, Columns: g.columns, Rows: []*Row{}, Pending: []Tally{}}
+	for _, id := range p.conflicts() {
+		w.Conflicts += max(len(p.open[id]), 1) // as their list counts them; a row of the draft counts once
+	}
 	for _, f := range p.drafts {
 		w.Pending = append(w.Pending, Tally{f.Name, f.Mine, len(f.Changes)})
 	}
@@ -168,7 +167,7 @@ func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 		}
 		w.Rows = append(w.Rows, row)
 	}
-	return w, nil
+	return w, p.markOpen(ctx, w.Rows)
 }
 
 // Keys returns the encoded keys of the committed rows in a view, in its order, and their formulas' results.
@@ -189,11 +188,7 @@ func (d *Session) Keys(ctx context.Context, tableName string, v View, limit int)
 // selectAll returns the IDs of the first req.Count committed rows of a view, followed by the other rows that
 // a sheet shows.
 func (d *Session) selectAll(ctx context.Context, req Request) (*windowBuilder, []string, error) {
-	g, err := d.openGrid(ctx, req.Table)
-	if err != nil {
-		return nil, nil, err
-	}
-	b, err := g.withResults(ctx, false)
+	b, err := d.withResults(ctx, req.Table, false)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -201,13 +196,18 @@ func (d *Session) selectAll(ctx context.Context, req Request) (*windowBuilder, [
 	return b, append(ids, b.tail...), err
 }
 
-// newWindowBuilder loads the drafts and open conflicts of the table.
-func (g *grid) newWindowBuilder(ctx context.Context) (*windowBuilder, error) {
-	drafts, err := g.session.Drafts(ctx)
+// newWindowBuilder loads the drafts and open conflicts of a table.
+func (d *Session) newWindowBuilder(ctx context.Context, tableName string) (*windowBuilder, error) {
+	g, err := d.openGrid(ctx, tableName)
 	if err != nil {
 		return nil, err
 	}
-	if err := g.loadFileOrder(ctx); err != nil {
+	drafts, err := d.Drafts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	g.fileOrder, err = remember(g, "file order", func() (fileOrder, int, error) { return g.readFileOrder(ctx) })
+	if err != nil && !plumbing.IsLacking(err) {
 		return nil, err
 	}
 	p := &windowBuilder{grid: g, drafts: drafts, mine: map[string]*Change{}, others: map[string][]authoredChange{}}
@@ -275,13 +275,18 @@ func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []stri
 	}
 	var o *rowOrder
 	switch {
+	case isRearranged && b.readsResults(req.View):
+		o, err = b.sortByResults(ctx, req.View)
 	case isRearranged:
-		o, err = b.rearrangedRows(ctx, req)
+		o, err = b.sortedRows(ctx, req.View, maxFileOrderRows)
 	case b.showsAllByKey(req.View):
 		return b.selectByKey(ctx, req)
 	default:
 		req.Held = nil
 		o, err = b.sortedRows(ctx, req.View, min(req.From, math.MaxInt-req.Count)+req.Count)
+	}
+	if err == nil && isRearranged {
+		o, err = b.holdRows(ctx, o, req.Held)
 	}
 	if err != nil {
 		return nil, 0, err
@@ -299,21 +304,6 @@ func (b *windowBuilder) isRearranged(ctx context.Context, req Request) (bool, er
 	}
 	count, err := b.Count(ctx, nil, nil)
 	return count <= maxFileOrderRows, err
-}
-
-// rearrangedRows returns all rows of a request for which isRearranged holds.
-func (b *windowBuilder) rearrangedRows(ctx context.Context, req Request) (*rowOrder, error) {
-	var o *rowOrder
-	var err error
-	if b.readsResults(req.View) {
-		o, err = b.sortByResults(ctx, req.View)
-	} else {
-		o, err = b.sortedRows(ctx, req.View, maxFileOrderRows)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return b.holdRows(ctx, o, req.Held)
 }
 
 // selectByKey implements selectRows for a view of all rows in key order. It reads no row before the requested
@@ -375,12 +365,12 @@ func (b *windowBuilder) overlay(values [][]byte, c *Change) [][]byte {
 }
 
 func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
-	row := &Row{ID: id}
-	values, err := b.committedValues(ctx, row)
+	row, values, err := b.committedRow(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 
+	row.Dates, row.Names = map[int]string{}, map[int]string{}
 	if c := b.mine[id]; c != nil {
 		row.Kind, row.Problem, values = c.Kind, c.Problem, b.overlay(values, c)
 		row.NewID, row.RemovesKey = hex.EncodeToString(c.newKey), c.RemovesKey
@@ -411,17 +401,11 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 		}
 		row.Cells = append(row.Cells, text)
 		if iso, _ := value.AsText(values[i]); c.declared.Type.IsDate() && string(iso) != text {
-			if row.Dates == nil {
-				row.Dates = map[int]string{}
-			}
 			row.Dates[i] = string(iso)
 		}
 	}
 	b.formatCells(row, values)
-	if err := b.nameReferences(ctx, row, values); err != nil {
-		return nil, err
-	}
-	return row, b.markOpen(ctx, row, b.open[id])
+	return row, b.nameReferences(ctx, row, values)
 }
 
 // formatCells sets two texts for each cell of a row: the value as its number format displays it (Row.Shown),
@@ -445,25 +429,26 @@ func (b *windowBuilder) formatCells(row *Row, values [][]byte) {
 	}
 }
 
-// committedValues returns the values of a row without the draft applied. It also sets row.Key and row.Hidden.
-func (b *windowBuilder) committedValues(ctx context.Context, row *Row) ([][]byte, error) {
-	if strings.HasPrefix(row.ID, draft.NewPrefix) {
-		return make([][]byte, len(b.columns)), nil
+// committedRow returns a row with only its ID, Key and Hidden, and its values without the draft applied.
+func (b *windowBuilder) committedRow(ctx context.Context, id string) (*Row, [][]byte, error) {
+	if strings.HasPrefix(id, draft.NewPrefix) {
+		return &Row{ID: id}, make([][]byte, len(b.columns)), nil
 	}
-	tuple, err := tupleOf(row.ID)
+	tuple, err := tupleOf(id)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	stored, err := b.storedRow(ctx, b.session.head.ID, tuple)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
-	if open := b.open[row.ID]; stored == nil && open != nil {
+	row := &Row{ID: id, Key: keyText(tuple)}
+	if open := b.open[id]; stored == nil && open != nil {
 		stored, row.Hidden = open[0].Fields, true
-	} else if c := b.mine[row.ID]; stored == nil && c != nil {
+	} else if c := b.mine[id]; stored == nil && c != nil {
 		stored = c.stored
 	}
-	row.Key = keyText(tuple)
-	return b.values(tuple, stored)
+	values, err := b.values(tuple, stored)
+	return row, values, err
 }
