@@ -1,18 +1,14 @@
 package sheets
 
 import (
-	"encoding/hex"
 	"slices"
 
-	"aergo/ops/display"
-	"aergo/ops/explain"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/ops/resolve"
 	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/repo/object"
-	rowkey "aergo/repo/state/key"
+	"aergo/repo/ref"
 	"aergo/server/gateway"
 )
 
@@ -25,7 +21,6 @@ type decisionJSON struct {
 }
 
 func (s *server) decide(v *gateway.Visit) (gateway.Answer, error) {
-	table := v.Param("table")
 	viewer, err := s.viewer(v)
 	if err == nil {
 		err = v.Allow(Decide, viewer.Branch)
@@ -49,10 +44,10 @@ func (s *server) decide(v *gateway.Visit) (gateway.Answer, error) {
 			return err
 		}
 
-		req, err := d.Request(v.Context(), table, in.Decision)
+		req, err := d.Request(v.Context(), v.Param("table"), in.Decision)
 		if err == nil && !in.At.IsZero() {
 			req.Field = in.Column // Request leaves it empty for a typed value, but Seen needs a field
-			req.Seen, err = findFingerprint(v, table, in)
+			req.Seen, err = s.findFingerprint(v, viewer.Branch, in)
 		}
 		if err == nil {
 			out, err = api.Decide(v.Context(), req)
@@ -65,8 +60,16 @@ func (s *server) decide(v *gateway.Visit) (gateway.Answer, error) {
 // findFingerprint returns the fingerprint of a conflict as the caller saw it. The fingerprint is empty if the
 // decision is about a hidden row (deleted by one side of a merge and edited by the other) that has conflicts
 // only in its fields, since no single cell represents that row.
-func findFingerprint(v *gateway.Visit, table string, in decisionJSON) (string, error) {
-	cells, err := readOpenCells(v, in.At, table, in.Row)
+func (s *server) findFingerprint(v *gateway.Visit, name ref.Name, in decisionJSON) (string, error) {
+	b, err := v.Block(in.At.String())
+	if err != nil {
+		return "", err
+	}
+	then, err := s.open(v, sheet.Viewer{Branch: name, At: b.ID})
+	if err != nil {
+		return "", err
+	}
+	cells, err := then.OpenCells(v.Context(), v.Param("table"), in.Row)
 	if err != nil {
 		return "", err
 	}
@@ -78,41 +81,4 @@ func findFingerprint(v *gateway.Visit, table string, in decisionJSON) (string, e
 		return "", nil
 	}
 	return "", resolve.ErrChanged
-}
-
-// readOpenCells returns the conflicts of one row in a block that the caller may read.
-func readOpenCells(v *gateway.Visit, at object.Hash, table, rowID string) ([]repo.OpenCell, error) {
-	ctx := v.Context()
-	b, err := v.Block(at.String())
-	if err != nil {
-		return nil, err
-	}
-	l, err := v.Repository().Inside().Ledger(ctx)
-	if err != nil {
-		return nil, err
-	}
-	tableID, err := query.Snapshot{Ledger: l, Tree: l.State(b)}.TableID(ctx, table)
-	if err != nil {
-		return nil, err
-	}
-
-	tuple, _ := hex.DecodeString(rowID) // Session.Request has checked it
-	key, err := rowkey.Decode(tuple)
-	if err != nil {
-		return nil, err
-	}
-	row, err := rowkey.Row(tableID, key...)
-	if err != nil {
-		return nil, err
-	}
-
-	records, err := explain.RecordsOf(ctx, l, b, string(row))
-	if err != nil {
-		return nil, err
-	}
-	cells := slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != string(row) })
-	if cells, err = explain.GroupsAt(ctx, l, b).Fold(cells); err != nil {
-		return nil, err
-	}
-	return explain.Describe(ctx, l, display.DescribeFormConflict, b, cells)
 }

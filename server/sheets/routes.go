@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"slices"
 	"strconv"
 
 	"aergo/ops/plumbing"
@@ -25,47 +24,64 @@ type windowJSON struct {
 	Proposes bool   `json:"proposes,omitempty"`  // a commit becomes a proposal
 }
 
-func (s *server) window(v *gateway.Visit) (gateway.Answer, error) {
-	req, err := parseRequest(v)
-	if err != nil {
-		return gateway.Answer{}, err
+// A call is a request to a route of the API, with the caller's session.
+type call struct {
+	*gateway.Visit
+	session  *sheet.Session
+	readOnly string // why the caller cannot edit
+}
+
+// route returns a handler that answers with the result of fn in JSON. It admits the callers who may
+// edit, and with the action gateway.Read also the others.
+func (s *server) route(action gateway.Action, fn func(call) (any, error)) func(*gateway.Visit) (gateway.Answer, error) {
+	return func(v *gateway.Visit) (gateway.Answer, error) {
+		c := call{Visit: v}
+		viewer, err := s.viewer(v)
+		if action == gateway.Read {
+			viewer, c.readOnly, err = readingViewer(v, viewer, err)
+		}
+		if err == nil {
+			c.session, err = s.open(v, viewer)
+		}
+		if err != nil {
+			return gateway.Answer{}, err
+		}
+		out, err := fn(c)
+		return gateway.JSON(out), err
 	}
-	d, readOnly, err := s.openReadableSession(v)
+}
+
+func window(v call) (any, error) {
+	req, err := parseRequest(v.Visit)
 	if err != nil {
-		return gateway.Answer{}, err
+		return nil, err
 	}
 	if sheet.IsReserved(req.Table) {
-		readOnly = "this table is maintained automatically"
+		v.readOnly = "this table is maintained automatically"
 	}
 
 	// Read the stamp, a token that changes with the branch and its drafts, before the rows. A change between
 	// the two reads then makes the client fetch the rows again.
-	out := windowJSON{ReadOnly: readOnly, Proposes: readOnly == "" && d.Proposes()}
-	if out.Stamp, err = d.Stamp(v.Context()); err == nil {
-		out.Window, err = d.Window(v.Context(), req)
+	out := windowJSON{ReadOnly: v.readOnly, Proposes: v.readOnly == "" && v.session.Proposes()}
+	if out.Stamp, err = v.session.Stamp(v.Context()); err == nil {
+		out.Window, err = v.session.Window(v.Context(), req)
 	}
-	return gateway.JSON(out), err
+	return out, err
 }
 
-// openReadableSession also admits callers who cannot edit, and says why. They see no draft but their own.
-func (s *server) openReadableSession(v *gateway.Visit) (d *sheet.Session, readOnly string, err error) {
-	viewer, err := s.viewer(v)
+// readingViewer returns the viewer for a caller whom server.viewer may have refused, and says why they cannot
+// edit. They see no draft but their own.
+func readingViewer(v *gateway.Visit, viewer sheet.Viewer, refusal error) (_ sheet.Viewer, readOnly string, _ error) {
 	switch {
 	case viewer.Branch == "":
-		if viewer, err = revisionViewer(v); err != nil {
-			return nil, "", err
-		}
-		readOnly = "this is an old version of the table"
+		viewer, err := revisionViewer(v)
+		return viewer, "this is an old version of the table", err
 	case v.Who() == object.Identity{}:
-		viewer, readOnly = sheet.Viewer{Branch: viewer.Branch}, "sign in to edit"
-	case gateway.IsDenial(err):
-		viewer, readOnly = sheet.Viewer{Branch: viewer.Branch, Who: v.Who(), SeesOnlyOwn: true}, err.Error()
-	case err != nil:
-		return nil, "", err
+		return sheet.Viewer{Branch: viewer.Branch}, "sign in to edit", nil
+	case gateway.IsDenial(refusal):
+		return sheet.Viewer{Branch: viewer.Branch, Who: v.Who(), SeesOnlyOwn: true}, refusal.Error(), nil
 	}
-
-	d, err = s.open(v, viewer)
-	return d, readOnly, err
+	return viewer, "", refusal
 }
 
 // ParseView returns the search, the filters and the order that a request asks for.
@@ -115,93 +131,66 @@ func parseNumbers(v *gateway.Visit, params map[string]*int) error {
 	return nil
 }
 
-func (s *server) sum(v *gateway.Visit) (gateway.Answer, error) {
+func sum(v call) (any, error) {
 	var left, right int
-	req, err := parseRequest(v)
+	req, err := parseRequest(v.Visit)
 	if err == nil {
-		err = parseNumbers(v, map[string]*int{"left": &left, "right": &right})
+		err = parseNumbers(v.Visit, map[string]*int{"left": &left, "right": &right})
 	}
 	if err != nil {
-		return gateway.Answer{}, err
+		return nil, err
 	}
-	d, _, err := s.openReadableSession(v)
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	summary, err := d.Summarize(v.Context(), req, left, right)
-	return gateway.JSON(summary), err
+	return v.session.Summarize(v.Context(), req, left, right)
 }
 
-func (s *server) history(v *gateway.Visit) (gateway.Answer, error) {
-	d, _, err := s.openReadableSession(v)
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	h, err := d.History(v.Context(), v.Param("table"), v.Param("row"), v.Param("column"))
-	return gateway.JSON(h), err
+func history(v call) (any, error) {
+	return v.session.History(v.Context(), v.Param("table"), v.Param("row"), v.Param("column"))
 }
 
-func (s *server) choices(v *gateway.Visit) (gateway.Answer, error) {
-	d, _, err := s.openReadableSession(v)
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	choices, err := d.Choices(v.Context(), v.Param("table"), v.Param("column"), v.Param("search"))
-	return gateway.JSON(choices), err
+func choices(v call) (any, error) {
+	return v.session.Choices(v.Context(), v.Param("table"), v.Param("column"), v.Param("search"))
 }
 
-func (s *server) stamp(v *gateway.Visit) (gateway.Answer, error) {
-	d, _, err := s.openReadableSession(v)
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	stamp, err := d.Stamp(v.Context())
-	return gateway.JSON(map[string]string{"stamp": stamp}), err
+func stamp(v call) (any, error) {
+	stamp, err := v.session.Stamp(v.Context())
+	return map[string]string{"stamp": stamp}, err
 }
 
 // drafts lists the drafts. A caller who may no longer edit still gets their own, so that they can save it.
-func (s *server) drafts(v *gateway.Visit) (gateway.Answer, error) {
-	d, readOnly, err := s.openReadableSession(v)
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	drafts, err := d.Drafts(v.Context())
-	if err == nil && readOnly != "" && len(drafts) == 0 {
-		_, err = s.viewer(v)
-	}
-	for i := range drafts {
-		s.offerToDiscard(v, d, &drafts[i])
+func (s *server) drafts(v call) (any, error) {
+	drafts, err := v.session.Drafts(v.Context())
+	if err == nil && v.readOnly != "" && len(drafts) == 0 {
+		_, err = s.viewer(v.Visit)
 	}
 	message := ""
-	if i := slices.IndexFunc(drafts, func(f sheet.Draft) bool { return f.Mine }); i >= 0 {
-		message = sheet.SuggestMessage(drafts[i].Changes)
+	for i, f := range drafts {
+		s.offerToDiscard(v, &drafts[i])
+		if f.Mine {
+			message = sheet.SuggestMessage(f.Changes)
+		}
 	}
-	return gateway.JSON(map[string]any{"items": drafts, "message": message}), err
+	return map[string]any{"items": drafts, "message": message}, err
 }
 
 // offerToDiscard says in f whether the caller may discard that draft. The owner of a clone may discard any,
 // as with aergo drafts drop. On a host, writers may discard the drafts that their authors can no longer
 // reach.
-func (s *server) offerToDiscard(v *gateway.Visit, d *sheet.Session, f *sheet.Draft) {
+func (s *server) offerToDiscard(v call, f *sheet.Draft) {
 	if f.Mine || f.Who == (object.Identity{}) {
 		return
 	}
-	f.HasLeft = !s.Local && d.HasLeft(f.Who)
-	if s.Local && v.MayEdit() || f.HasLeft && v.Allow(Edit, d.Branch) == nil {
+	f.HasLeft = !s.Local && v.session.HasLeft(f.Who)
+	if s.Local && v.MayEdit() || f.HasLeft && v.Allow(Edit, v.session.Branch) == nil {
 		f.Discard = hex.EncodeToString(f.Who.Key[:])
 	}
 }
 
-func (s *server) edit(v *gateway.Visit) (gateway.Answer, error) {
-	d, err := s.openSession(v)
-	if err != nil {
-		return gateway.Answer{}, err
-	}
+func edit(v call) (any, error) {
 	var in struct {
 		Edits []sheet.Edit `json:"edits"`
 	}
 	if err := v.Decode(&in); err != nil {
-		return gateway.Answer{}, err
+		return nil, err
 	}
 
 	// The outcome of an edit reveals the cell's value at the blocks e.At and e.From, so the caller must be
@@ -213,31 +202,26 @@ func (s *server) edit(v *gateway.Visit) (gateway.Answer, error) {
 				continue
 			}
 			if _, err := v.Block(block.String()); err != nil {
-				return gateway.Answer{}, err
+				return nil, err
 			}
 			readable[block] = true
 		}
 	}
 
-	undo, err := d.Edit(v.Context(), v.Param("table"), in.Edits)
-	return gateway.JSON(map[string]any{"undo": undo}), err
+	undo, err := v.session.Edit(v.Context(), v.Param("table"), in.Edits)
+	return map[string]any{"undo": undo}, err
 }
 
-func (s *server) replace(v *gateway.Visit) (gateway.Answer, error) {
-	req, err := parseRequest(v)
+func replace(v call) (any, error) {
+	req, err := parseRequest(v.Visit)
 	if err != nil {
-		return gateway.Answer{}, err
-	}
-	d, err := s.openSession(v)
-	if err != nil {
-		return gateway.Answer{}, err
+		return nil, err
 	}
 	var in sheet.Replacement
 	if err := v.Decode(&in); err != nil {
-		return gateway.Answer{}, err
+		return nil, err
 	}
-	out, err := d.Replace(v.Context(), req, in)
-	return gateway.JSON(out), err
+	return v.session.Replace(v.Context(), req, in)
 }
 
 // removeKeys commits the removal of each guessed key that the caller's draft disproves, unless the draft
@@ -261,32 +245,23 @@ func (s *server) removeKeys(v *gateway.Visit, viewer sheet.Viewer) error {
 	return s.Keys.RemoveKeys(v, b, tables, func(api repo.API) error { return d.TryWithoutKeys(v.Context(), api, tables) })
 }
 
-func (s *server) drop(v *gateway.Visit) (gateway.Answer, error) {
-	d, err := s.openSession(v)
-	if err != nil {
-		return gateway.Answer{}, err
+// drop discards the caller's draft, or the one whose field Discard is the parameter "of".
+func (s *server) drop(v call) (any, error) {
+	if v.Param("of") == "" {
+		return struct{}{}, v.session.Drop(v.Context())
 	}
-	if of := v.Param("of"); of != "" {
-		if d.Who, err = s.findDiscardable(v, d, of); err != nil {
-			return gateway.Answer{}, err
+	drafts, err := v.session.StoredDrafts(v.Context())
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range drafts {
+		s.offerToDiscard(v, &f)
+		if f.Discard == v.Param("of") {
+			v.session.Who = f.Who
+			return struct{}{}, v.session.Drop(v.Context())
 		}
 	}
-	return gateway.JSON(struct{}{}), d.Drop(v.Context())
-}
-
-// findDiscardable returns the author of the draft whose field Discard is id.
-func (s *server) findDiscardable(v *gateway.Visit, d *sheet.Session, id string) (object.Identity, error) {
-	drafts, err := d.StoredDrafts(v.Context())
-	if err != nil {
-		return object.Identity{}, err
-	}
-	for i := range drafts {
-		s.offerToDiscard(v, d, &drafts[i])
-		if drafts[i].Discard == id {
-			return drafts[i].Who, nil
-		}
-	}
-	return object.Identity{}, gateway.NewError(http.StatusForbidden, "not-permitted", "there is no such draft that you may discard",
+	return nil, gateway.NewError(http.StatusForbidden, "not-permitted", "there is no such draft that you may discard",
 		"its author can discard it")
 }
 

@@ -53,27 +53,25 @@ type server struct {
 
 // Part returns the page and the HTTP routes that add the table editor to the gateway.
 func Part(opts Options) gateway.Part {
-	s := &server{Options: opts}
+	s, read := &server{Options: opts}, gateway.Read
 	view := []string{"table", "branch", "sort", "order", "filter", "search", "only"}
+	rows := append([]string{"from", "limit", "formatted", "hold"}, view...)
 	return gateway.Part{
 		Files: files,
 		Routes: []gateway.Route{
 			{Name: "sheet", Page: true, Params: view, Handle: s.page},
 			{Name: "table", Page: true, Params: []string{"table", "at", "from", "columns", "cursor"}, Required: "table", Handle: redirectTable},
-			{Name: "sheet", Params: append([]string{"from", "limit", "formatted", "hold"}, view...), Required: "table", Handle: s.window},
-			{
-				Name: "sheet-sum", Params: append([]string{"from", "limit", "formatted", "hold", "left", "right"}, view...),
-				Required: "table", Handle: s.sum,
-			},
-			{Name: "sheet-history", Params: []string{"table", "branch", "row", "column"}, Required: "table", Handle: s.history},
-			{Name: "sheet-choices", Params: []string{"table", "branch", "column", "search"}, Required: "table", Handle: s.choices},
+			{Name: "sheet", Params: rows, Required: "table", Handle: s.route(read, window)},
+			{Name: "sheet-sum", Params: append([]string{"left", "right"}, rows...), Required: "table", Handle: s.route(read, sum)},
+			{Name: "sheet-history", Params: []string{"table", "branch", "row", "column"}, Required: "table", Handle: s.route(read, history)},
+			{Name: "sheet-choices", Params: []string{"table", "branch", "column", "search"}, Required: "table", Handle: s.route(read, choices)},
 			{Name: "sheet-news", Params: []string{"branch", "since"}, Required: "since", Handle: news},
-			{Name: "sheet-stamp", Params: []string{"branch"}, Handle: s.stamp},
-			{Name: "drafts", Params: []string{"branch"}, Handle: s.drafts},
-			{Name: "draft", Post: true, Params: []string{"table", "branch"}, Required: "table", Handle: s.edit},
-			{Name: "draft-replace", Post: true, Params: append([]string{"formatted"}, view...), Required: "table", Handle: s.replace},
+			{Name: "sheet-stamp", Params: []string{"branch"}, Handle: s.route(read, stamp)},
+			{Name: "drafts", Params: []string{"branch"}, Handle: s.route(read, s.drafts)},
+			{Name: "draft", Post: true, Params: []string{"table", "branch"}, Required: "table", Handle: s.route(Edit, edit)},
+			{Name: "draft-replace", Post: true, Params: append([]string{"formatted"}, view...), Required: "table", Handle: s.route(Edit, replace)},
 			{Name: "draft-commit", Post: true, Params: []string{"branch"}, Handle: s.commit},
-			{Name: "draft-drop", Post: true, Params: []string{"branch", "of"}, Handle: s.drop},
+			{Name: "draft-drop", Post: true, Params: []string{"branch", "of"}, Handle: s.route(Edit, s.drop)},
 			{Name: "decide", Post: true, Params: []string{"table", "branch"}, Required: "table", Handle: s.decide},
 		},
 	}
@@ -125,15 +123,6 @@ func (s *server) viewer(v *gateway.Visit) (sheet.Viewer, error) {
 	}
 	mayRemoveKeys := s.Keys != nil && s.Keys.MayRemoveKey(v, b)
 	return sheet.Viewer{Branch: b.Name, Who: v.Who(), Local: s.Local, MayRemoveKeys: mayRemoveKeys}, s.checkEdit(v, b.Name)
-}
-
-// openSession opens the caller's sheet session. It fails if the caller may not edit.
-func (s *server) openSession(v *gateway.Visit) (*sheet.Session, error) {
-	viewer, err := s.viewer(v)
-	if err != nil {
-		return nil, err
-	}
-	return s.open(v, viewer)
 }
 
 func (s *server) open(v *gateway.Visit, viewer sheet.Viewer) (*sheet.Session, error) {
