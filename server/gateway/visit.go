@@ -111,6 +111,7 @@ func (v *Visit) open(name string) error {
 	}
 	if err == nil {
 		v.repo, v.cleanups = r, append(v.cleanups, release)
+		r.Inside().RefreshErasures(v.ctx) // a push to the repository's folder may have brought one
 	}
 	missing := err != nil
 	v.scope, err = v.g.scopeOf(v.ctx, v.who, name, v.repo)
