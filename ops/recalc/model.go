@@ -11,6 +11,7 @@ import (
 	"aergo/format/workbook"
 	"aergo/table"
 	"aergo/table/derived"
+	"aergo/table/hiddenkey"
 	"aergo/table/rowcodec"
 )
 
@@ -194,6 +195,9 @@ func (t *sheetTable) setRows(now *bookTable) {
 			}
 		}
 		t.changedRows = append(t.changedRows, row)
+		hasText := func(c *column) bool { return c.cell(row) != nil && c.cell(row).Text != "" && !c.cell(row).IsFormula }
+		isLost := hiddenkey.Is(t.schema.Key) && !slices.ContainsFunc(t.columns, hasText) // results alone make no row
+		t.model.hasGuessed = t.model.hasGuessed || isLost
 	}
 }
 

@@ -253,6 +253,14 @@ func TestAModelAgreesWithTheWholeWorkbook(t *testing.T) {
 	}
 }
 
+func TestAnEmptiedRowWithoutAKeyIsNoLongerInTheWorkbook(t *testing.T) {
+	o := newOffice(t, "odd.xlsx", makeOddBook(t), [2]string{"Stock", "aergo_row"})
+	for step, enc := range [][]byte{value.AppendInt(nil, 5), value.AppendNull(nil)} {
+		tuple := rowkey.Append(nil, rowkey.Text("1000000-new"))
+		o.compare(step, []Edit{{Table: "Stock", NewTuple: tuple, Fields: []value.Field{{Name: "qty", Enc: enc}}}})
+	}
+}
+
 func TestAnEditCostsWhatDependsOnIt(t *testing.T) {
 	const rows = 2000
 	data := makeBook(t, rows, []any{"id", "qty", "paid", "note", "twice", "balance"}, func(n int) []any {
