@@ -192,6 +192,7 @@ func (d *Daemon) openForSocket(ctx context.Context, name, folder string, caller 
 		}
 		as, err := o.repo.As(ctx, d.opts.Caller(caller, filepath.Clean(folder), notes))
 		if err == nil {
+			as.Inside().RefreshErasures(ctx) // a push to the repository's folder may have brought one
 			out := &socketRepo{
 				Repo: as, daemon: d, name: name, release: sync.OnceFunc(func() { d.repositories.release(name, o) }),
 			}
