@@ -7,6 +7,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -95,9 +96,7 @@ func StoreDetails(put *table.Spec, old, next Details) {
 	for _, a := range newer.Addresses() {
 		put.Fields = append(put.Fields, value.Field{Name: fieldOf(a), Enc: value.AppendText(nil, newer[a])})
 	}
-	for _, a := range gone.Addresses() {
-		put.Unset = append(put.Unset, fieldOf(a))
-	}
+	put.Unset = append(put.Unset, lists.Map(gone.Addresses(), fieldOf)...)
 }
 
 // FieldName returns the name that users see and type for a field of the row that stores a working file's

@@ -33,10 +33,7 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 			return plain.NewWriter(out, t)
 		}
 		d := f.dialect(schema)
-		d.HidesUnnamed = true
-		if formatName == "tsv" {
-			d.Delimiter = cmp.Or(d.Delimiter, "\t")
-		}
+		d.HidesUnnamed, d.Delimiter = true, f.dialectFor(formatName).Delimiter
 		t.Guarded = true // people open working files in spreadsheets
 		return t.NewCSVWriter(out, d)
 	})

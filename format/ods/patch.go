@@ -38,10 +38,8 @@ func (b *document) readContents() (*contents, error) {
 		return nil, err
 	}
 	body := top.Find("spreadsheet")
-	for _, prefix := range []string{"office", "table", "text"} {
-		if top.Get("xmlns:"+prefix) == "" || body == nil {
-			return nil, damagedError(errors.New("its XML uses unsupported namespace prefixes"))
-		}
+	if body == nil || top.Get("xmlns:office") == "" || top.Get("xmlns:table") == "" || top.Get("xmlns:text") == "" {
+		return nil, damagedError(errors.New("its XML uses unsupported namespace prefixes"))
 	}
 	all := slices.DeleteFunc(body.Elements(), func(e *xmledit.Node) bool { return e.Name != "table" })
 	return &contents{book: b, root: b.Tree(contentPart), body: body, sheets: all}, nil

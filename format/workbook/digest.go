@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
+	"aergo/internal/lists"
 )
 
 // Digester collects the description of a workbook apart from its tables' values (a [Form]). Each part that
@@ -97,14 +98,11 @@ const PivotStyles = "Pivot Table "
 
 // NewDigester returns a digester for a workbook with these sheets. ignored lists the words of [Ignored].
 func NewDigester(sheets []Sheet, ignored string) *Digester {
-	d := &Digester{Ignored: Ignored{}, facts: map[fact]bool{}, details: map[Address]Detail{}}
+	d := &Digester{Ignored: lists.SetOf(strings.Fields(ignored)), facts: map[fact]bool{}, details: map[Address]Detail{}}
 	d.exact, d.loose, d.unshared = map[sheetTopic]uint64{}, map[sheetTopic]map[string]uint64{}, map[string]uint64{}
 	d.usual = map[Address]*Shape{}
 	d.places, d.positions = map[sheetTopic]map[uint64]place{}, map[Formula]place{}
 	d.ranges.Details, d.ranges.Cells, d.ranges.cells = map[Address][]RowSpan{}, map[string][]RowSpan{}, map[string]string{}
-	for word := range strings.FieldsSeq(ignored) {
-		d.Ignored[word] = true
-	}
 	for _, s := range sheets {
 		d.sheets = append(d.sheets, s.Name)
 		if s.Hidden {

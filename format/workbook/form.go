@@ -14,6 +14,7 @@ import (
 	"aergo/format/docversion"
 	"aergo/format/locale"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 )
 
 // Form is a workbook without the values of its tables. Other users get their copy of the workbook by filling
@@ -204,10 +205,7 @@ func (f Format) Form(file []byte, tables ...Source) (Form, error) {
 		return Form{}, err
 	}
 
-	index := gapIndex{Gap: placed[0].Gap}
-	for _, p := range placed[1:] {
-		index.Gaps = append(index.Gaps, p.Gap)
-	}
+	index := gapIndex{Gap: placed[0].Gap, Gaps: lists.Map(placed[1:], func(p Placement) *Gap { return p.Gap })}
 	text, err := json.Marshal(index)
 	if err != nil {
 		return Form{}, err

@@ -69,10 +69,7 @@ func (f Format) joinInto(keeper, base, donor Stored) *Join {
 	}
 	j := &joiner{f, forms[0], forms[1], forms[2]}
 	given, ok := j.donor.partsSince(j.base)
-	if !ok {
-		return nil
-	}
-	if !j.joinWorkbooks(given) {
+	if !ok || !j.joinWorkbooks(given) {
 		return nil
 	}
 	m := j.keeper.Manifest
@@ -107,10 +104,8 @@ func (j *joiner) joinWorkbooks(given []string) bool {
 	if isAlike {
 		tables = nil
 	}
-	for _, id := range tables {
-		if !j.renameColumns(id) || !j.keepsColumns(id) {
-			return false
-		}
+	if slices.ContainsFunc(tables, func(id string) bool { return !j.renameColumns(id) || !j.keepsColumns(id) }) {
+		return false
 	}
 	if !isAlike {
 		j.keeper = j.withColumns(j.keeper, j.base, j.donor)

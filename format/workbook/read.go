@@ -159,10 +159,8 @@ func (p *Location) eachRow(s Sheet, fn Row) (outside string, err error) {
 // isFillerRow reports whether a row has only formulas and an empty key. Such a row holds totals, or formulas
 // prepared for a future row, and is not part of the table.
 func (p *Location) isFillerRow(cells []Cell, key []string) bool {
-	for i := range cells {
-		if !cells[i].IsFormula && cells[i].Text != "" {
-			return false
-		}
+	if slices.ContainsFunc(cells, func(c Cell) bool { return !c.IsFormula && c.Text != "" }) {
+		return false
 	}
 	for i, name := range p.Names {
 		isKey := len(key) == 0 || strings.EqualFold(name, key[0])

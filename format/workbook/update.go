@@ -76,9 +76,7 @@ func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult
 			len(skipped), skipped[0], skipped[0].Describe(u.Details[skipped[0]])))
 	}
 
-	for _, p := range placed {
-		out.TableSheets = append(out.TableSheets, p.Gap.Sheet)
-	}
+	out.TableSheets = lists.Map(placed, func(p Placement) string { return p.Gap.Sheet })
 	out.Data, err = b.Bytes()
 	return out, err
 }
@@ -175,10 +173,8 @@ func newRearrangement(from, to *sheetMap) *Rearrangement {
 
 // Of returns the change to the sheet whose old name is old, or nil if the sheet is removed.
 func (r *Rearrangement) Of(old string) *SheetChange {
-	for i := range r.Sheets {
-		if old != "" && strings.EqualFold(r.Sheets[i].Old, old) {
-			return &r.Sheets[i]
-		}
+	if i := slices.IndexFunc(r.Sheets, func(s SheetChange) bool { return old != "" && strings.EqualFold(s.Old, old) }); i >= 0 {
+		return &r.Sheets[i]
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/format/formula"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 )
 
 // digester reads and writes the parts of a workbook other than the rows of its tables. It identifies styles
@@ -115,9 +116,7 @@ func (d *digester) readLooks() {
 	for _, name := range append(styleLists(), "cellStyle") {
 		d.lists[name] = styles.Find(name + "s").Elements()
 	}
-	for _, xf := range styles.Find("cellXfs").Elements() {
-		d.looks = append(d.looks, d.describeStyle(xf)+d.styleName(xf))
-	}
+	d.looks = lists.Map(styles.Find("cellXfs").Elements(), func(xf *xmledit.Node) string { return d.describeStyle(xf) + d.styleName(xf) })
 }
 
 // describeStyle returns the description of an xf element, with the font, fill and border that it refers to.
@@ -129,21 +128,16 @@ func (d *digester) describeStyle(xf *xmledit.Node) string {
 	text := cmp.Or(d.codes[id], id) + d.describe(&xmledit.Node{
 		Name: xf.Name, Raw: xmledit.Without(xf.Raw, "numFmtId", "fontId", "fillId", "borderId", "xfId"), Children: xf.Children,
 	})
-	parts := []string{text}
 	for _, name := range styleLists() {
-		parts = append(parts, d.describe(at(d.lists[name], cmp.Or(xf.Get(name+"Id"), "0"))))
+		text += d.describe(at(d.lists[name], cmp.Or(xf.Get(name+"Id"), "0")))
 	}
-	return strings.Join(parts, "")
+	return text
 }
 
 // styleName returns the named style on which a cell's style is based, or "" for the default.
 func (d *digester) styleName(xf *xmledit.Node) string {
-	for _, e := range d.lists["cellStyle"] {
-		if xf.Int("xfId") != 0 && e.Int("xfId") == xf.Int("xfId") {
-			return e.Get("name")
-		}
-	}
-	return ""
+	isBase := func(e *xmledit.Node) bool { return xf.Int("xfId") != 0 && e.Int("xfId") == xf.Int("xfId") }
+	return workbook.First(d.lists["cellStyle"], isBase).Get("name")
 }
 
 // look returns a description of the appearance of c, or "" if c has the default style.

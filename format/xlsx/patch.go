@@ -7,6 +7,7 @@ import (
 	"aergo/format/formula"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -28,11 +29,7 @@ type gridSet struct {
 }
 
 func (b *document) readGrids() *gridSet {
-	s := &gridSet{book: b}
-	for _, sheet := range b.sheets {
-		s.grids = append(s.grids, b.readGrid(sheet))
-	}
-	return s
+	return &gridSet{book: b, grids: lists.Map(b.sheets, b.readGrid)}
 }
 
 // store puts the changed sheets into the workbook.

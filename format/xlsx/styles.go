@@ -10,6 +10,7 @@ import (
 
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -52,9 +53,7 @@ func (b *document) readStyles() {
 		formats[f.Int("numFmtId")] = styleOf(f.Get("formatCode"))
 	}
 	b.styles = nil
-	for _, xf := range all.Find("cellXfs").Elements() {
-		b.styles = append(b.styles, formats[xf.Int("numFmtId")])
-	}
+	b.styles = lists.Map(all.Find("cellXfs").Elements(), func(xf *xmledit.Node) style { return formats[xf.Int("numFmtId")] })
 }
 
 // styleOf parses a number format code.

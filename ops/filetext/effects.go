@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
@@ -85,9 +86,7 @@ func StoreLongValues(e execution.Effect, row []byte, w store.Writer) (_ executio
 	}
 
 	spec := table.Spec{Code: table.Put}
-	for _, f := range e.Fields {
-		spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.Value})
-	}
+	spec.Fields = lists.Map(e.Fields, func(f execution.FieldEffect) value.Field { return value.Field{Name: f.Name, Enc: f.Value} })
 	slices.SortFunc(spec.Fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	err = largevalue.ShortenSpec(&spec, row, put)
 	e.Fields = nil

@@ -37,16 +37,11 @@ func Fill(ctx context.Context, shown *importer.Table, formatName string, f form.
 		Format: formatName, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below,
 		Layouts: f.LayoutsIn(shown.Schema),
 	}
-	if !isDetectedDelimiter(f.Delimiter) {
+	if !slices.Contains([]string{"", ",", ";", "\t", "|"}, f.Delimiter) { // these are detected, and need no record
 		r.Delimiter = f.Delimiter
 	}
 	r.Known, err = shown.Known(ctx, "")
 	return data, &importer.View{Columns: change.NamesIn(shown.Schema), Reading: r}, err
-}
-
-// isDetectedDelimiter reports whether a delimiter is detected automatically, and so need not be recorded.
-func isDetectedDelimiter(delimiter string) bool {
-	return slices.Contains([]string{"", ",", ";", "\t", "|"}, delimiter)
 }
 
 // WithComments returns a version of a file with the comments that amend the form in its tracking row.
