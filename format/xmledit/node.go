@@ -110,9 +110,9 @@ func (n *Node) Elements() []*Node {
 
 // Child returns the first child with a name, nil if there is none.
 func (n *Node) Child(name string) *Node {
-	for _, c := range n.Elements() {
-		if c.Name == name {
-			return c
+	for i := 0; n != nil && i < len(n.Children); i++ {
+		if n.Children[i].Name == name {
+			return n.Children[i]
 		}
 	}
 	return nil
