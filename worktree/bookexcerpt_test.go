@@ -21,8 +21,10 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
+	"aergo/repo"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/derived"
 	"aergo/table/value"
 	"aergo/worktree"
 )
@@ -194,13 +196,43 @@ func TestExcerptsOfWorkbooksGiveTheResultsOfWholeFiles(t *testing.T) {
 }
 
 func TestExcerptsOfFilledColumnsGiveTheResultsOfWholeFiles(t *testing.T) {
-	random.Each(t, tier.Rounds(t, 7), func(t *testing.T, seed uint64) {
+	excerpts, rounds := 0, tier.Rounds(t, 7)
+	random.Each(t, rounds, func(t *testing.T, seed uint64) {
 		r, b := rand.New(rand.NewPCG(seed, 0)), largeWorkbook{t: t, isFilled: true}
 		data, p := b.file(r), &ledgerPair{t: t}
 		p.excerpted = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{})
 		p.whole = newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
 		p.runRandomSteps(r, b)
+		excerpts += p.excerpted.excerpts
 	})
+	if excerpts < rounds {
+		t.Errorf("only %d comparisons in %d rounds have read excerpts", excerpts, rounds)
+	}
+}
+
+func TestAnEditInExcerptsRecordsTheResultsOfAllRows(t *testing.T) {
+	b, p := largeWorkbook{t: t, isFilled: true}, &ledgerPair{t: t}
+	data := b.file(rand.New(rand.NewPCG(1, 0)))
+	p.excerpted = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{})
+	p.whole = newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
+	p.wantSame("add", func(l *ledger) string {
+		f, err := excelize.OpenReader(bytes.NewReader(l.read()))
+		must.Do(t, err)
+		must.Do(t, f.SetCellValue("Sheet1", "C205", 7.75))
+		l.save(b.bytesOf(f))
+		status := l.status()
+		result, err := l.stage()
+		must.Do(t, err)
+		facts := 0
+		must.Do(t, l.api.Rows(t.Context(), derived.Table, "", func(row repo.Row) error {
+			facts += len(row.Data)
+			return nil
+		}))
+		return fmt.Sprint(status, result, facts, l.contents())
+	})
+	if p.excerpted.excerpts == 0 {
+		t.Error("the whole workbook was compared")
+	}
 }
 
 func TestANewWorkbookMayBeRefusedBeforeItIsRead(t *testing.T) {

@@ -122,7 +122,7 @@ func (e *Edits) CheckExcerpts(x *Excerpts) (err error) {
 	}
 	isSamePlace := func(a, b gap) bool { return a.at == b.at }
 	if !slices.EqualFunc(e.File.excerpt.gaps, x.ofFile.gaps, isSamePlace) ||
-		len(e.Fresh)+len(e.Calculations) > 0 || e.CheckNeedsConfirmation(false) != nil {
+		len(e.Fresh) > 0 || len(e.Calculations) > 0 && e.File.HidesKey() || e.CheckNeedsConfirmation(false) != nil {
 		return ErrExcerpt
 	}
 	e.File.excerpt.whole, e.File.excerpt.expand = x.ofFile.whole, x.ofFile.expand

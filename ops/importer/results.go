@@ -159,6 +159,18 @@ func (e *Edits) PlanResults(ctx context.Context, edits change.List, age FormAge)
 	if err := e.findCalculations(); err != nil || !e.File.IsWorkbook() {
 		return ResultPlan{}, err
 	}
+	if e.File.IsExcerpt() && len(e.Calculations) > 0 { // each row's results count
+		whole := *e
+		data, err := e.File.Whole()
+		if err == nil {
+			whole.File, err = e.File.Reread(data)
+		}
+		if err != nil {
+			return ResultPlan{}, err
+		}
+		whole.Copy, whole.Calculations = whole.File, nil // the copy has the same rows and formulas
+		return whole.PlanResults(ctx, edits, age)
+	}
 	p := &resultPlanner{Edits: e, fields: change.NamesIn(e.Table.Schema).Reversed(), noted: map[string]bool{}}
 	p.before = sync.OnceValues(e.Copy.Calculations)
 	for _, name := range e.Fresh {
