@@ -13,9 +13,6 @@ type Excerpter interface {
 	// CutExcerpts returns excerpts of two versions of a workbook, that is, copies that leave out unchanged
 	// rows. It fails if the versions differ in more than some of their cell values.
 	CutExcerpts(old, now []byte, req ExcerptRequest) (before, after Excerpt, err error)
-	// CutCommonRows returns versions of a workbook without most of the rows of a sheet that have the same
-	// number and cells in all of them. It fails if they have other numbers of rows.
-	CutCommonRows(files [][]byte, sheet int) ([][]byte, error)
 }
 
 // ExcerptRequest specifies which rows to keep when two versions of a workbook are reduced to excerpts with

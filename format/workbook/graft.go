@@ -51,7 +51,7 @@ func (j *joiner) graftParts(given, kept []string) bool {
 		return false
 	}
 
-	hasSameRows := want.hasRowsOf(donor)
+	hasSameRows := want.HasRowsOf(donor)
 	graft := func(b Book) bool {
 		for _, name := range given {
 			id, topic, _ := strings.Cut(name, "/")
@@ -89,7 +89,7 @@ func (s *Snapshot) hasTopicOf(other *Snapshot, at sheetTopic) bool {
 		return false
 	}
 	a, b := s.Topics[at.sheet][at.topic], other.Topics[at.sheet][at.topic]
-	return a.Gist == b.Gist && a.Looks == b.Looks && (a.Exact == b.Exact || !s.hasRowsOf(other)) &&
+	return a.Gist == b.Gist && a.Looks == b.Looks && (a.Exact == b.Exact || !s.HasRowsOf(other)) &&
 		!s.changesLoose(other, at) && !other.changesLoose(s, at)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
+	"aergo/internal/lists"
 )
 
 // Merge holds the saved versions from which a workbook has been merged.
@@ -75,11 +76,14 @@ type MergeResult struct {
 // or read one, and the types of the tables' cells.
 func (f Format) MergeFormulas(merged []byte, m Merge) (MergeResult, error) {
 	out := MergeResult{Data: merged}
-	g, err := f.newMerger(merged, m)
-	if err != nil {
-		return out, err
+	changes, conflicts, ok := f.mergeExcerpts(merged, m)
+	if !ok {
+		all, err := f.readVersions(m.files(merged))
+		if err != nil {
+			return out, err
+		}
+		changes, conflicts = newMerger(all, m).merge()
 	}
-	changes, conflicts := g.merge()
 	out.Conflicts = conflicts
 	if len(changes) == 0 {
 		return out, nil
@@ -132,20 +136,26 @@ type mergeSide struct {
 	fromBase, toMerged pairing
 }
 
-func (f Format) newMerger(merged []byte, m Merge) (g *merger, err error) {
-	g = &merger{keys: m.Keys, edited: m.Edited, pattern: refPattern()}
-	if g.base, err = f.readVersion(m.Base); err != nil {
-		return nil, err
+// files returns the base, the sides, and merged unless it is nil.
+func (m Merge) files(merged []byte) [][]byte {
+	all := append([][]byte{m.Base}, lists.Map(m.Sides, func(side Side) []byte { return side.Data })...)
+	return slices.DeleteFunc(append(all, merged), func(file []byte) bool { return file == nil })
+}
+
+func (f Format) readVersions(files [][]byte) (all []*version, err error) {
+	all = make([]*version, len(files))
+	for i := 0; i < len(files) && err == nil; i++ {
+		all[i], err = f.readVersion(files[i])
 	}
-	if g.merged, err = f.readVersion(merged); err != nil {
-		return nil, err
-	}
+	return all, err
+}
+
+// newMerger takes the versions of m.files.
+func newMerger(all []*version, m Merge) *merger {
+	g := &merger{base: all[0], merged: all[len(all)-1], keys: m.Keys, edited: m.Edited, pattern: refPattern()}
 	g.toMerged = pairVersions(g.base, g.merged, m.Keys)
-	for _, side := range m.Sides {
-		v, err := f.readVersion(side.Data)
-		if err != nil {
-			return nil, err
-		}
+	for i, side := range m.Sides {
+		v := all[i+1]
 		s := mergeSide{v, pairVersions(g.base, v, m.Keys), pairVersions(v, g.merged, m.Keys)}
 		if side.IsPatched {
 			g.forgetPatchedRows(s)
@@ -158,7 +168,7 @@ func (f Format) newMerger(merged []byte, m Merge) (g *merger, err error) {
 			g.hasOtherRows = g.hasOtherRows || !g.isInSide(sheet, c.row)
 		}
 	}
-	return g, nil
+	return g
 }
 
 // isInSide reports whether a side has a row of the merged workbook.
@@ -276,9 +286,7 @@ func (g *merger) choose(has string, claims, edits []claim, e ending) (text strin
 		candidates = append(candidates, g.moved(cellPair{g.base, g.toMerged, claims[0].base.at, claims[0].to}, e))
 	}
 	models := slices.Concat(rewrites, edits, claims)
-	for _, c := range models {
-		candidates = append(candidates, g.moved(c.cellPair, e))
-	}
+	candidates = append(candidates, lists.Map(models, func(c claim) string { return g.moved(c.cellPair, e) })...)
 	for _, text := range append(candidates, has) {
 		differs := func(c claim) bool { return g.skeleton(c.text()) != g.skeleton(text) }
 		readsOther := func(c claim) bool { return !c.readsSame(text, e) && !isSameFormula(g.moved(c.cellPair, e), text) }

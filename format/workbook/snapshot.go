@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"aergo/internal/lists"
 )
 
 // Snapshot is a [Form] in which each separately mergeable part of the workbook ([Detail]) has a permanent
@@ -112,8 +114,8 @@ func (s *Snapshot) IsComparable(other *Snapshot) bool {
 	return s.Program == other.Program && s.Unshared != nil && other.Unshared != nil
 }
 
-// hasRowsOf reports whether the tables of both versions have the same rows and columns in the same places.
-func (s *Snapshot) hasRowsOf(other *Snapshot) bool {
+// HasRowsOf reports whether the tables of both versions have the same rows and columns in the same places.
+func (s *Snapshot) HasRowsOf(other *Snapshot) bool {
 	return slices.EqualFunc(s.Ranges.Tables, other.Ranges.Tables, func(a, b TableRows) bool {
 		return a.Header == b.Header && slices.Equal(a.Rows, b.Rows) && slices.Equal(a.Marks, b.Marks)
 	}) && maps.EqualFunc(s.Headers, other.Headers, func(a, b Header) bool { return slices.Equal(a.Names, b.Names) })
@@ -169,7 +171,7 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 
 	m, earlier := s.Outline.compile(), before.Outline.compile()
 	isAdded := s.findAdded(before)
-	rows, isComparable, hasSameRows := s.Ranges.compare(&before.Ranges), s.IsComparable(before), s.hasRowsOf(before)
+	rows, isComparable, hasSameRows := s.Ranges.compare(&before.Ranges), s.IsComparable(before), s.HasRowsOf(before)
 	for _, details := range []map[Address]Detail{s.Details, before.Details} {
 		for a := range details {
 			now, old := s.Details[a], before.Details[a]
@@ -267,7 +269,7 @@ func normalizeGist(a Address, gist string) string { return rewriteFormulas(a, gi
 // [Detail] with an address of its own, such as "changed validations at Plan!C2".
 func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 	m := s.Outline.compile()
-	for _, at := range s.changedTopics(before, s.hasRowsOf(before)) {
+	for _, at := range s.changedTopics(before, s.HasRowsOf(before)) {
 		if at.topic == Columns {
 			words = append(words, describeColumns(m.nameOf(at.sheet), before.Headers[at.sheet], s.Headers[at.sheet]))
 		} else {
@@ -299,7 +301,7 @@ func (s *Snapshot) StepSince(before *Snapshot) Step {
 			return Step{}
 		}
 	}
-	step, changed := Step{IsJoinable: true}, s.changedTopics(before, s.hasRowsOf(before))
+	step, changed := Step{IsJoinable: true}, s.changedTopics(before, s.HasRowsOf(before))
 	for _, at := range changed {
 		if !isOfColumns(at.topic) && (at.topic != NativeTables || !slices.Contains(changed, sheetTopic{at.sheet, Columns})) {
 			step.Parts = append(step.Parts, partName(at.sheet, at.topic))
@@ -346,10 +348,7 @@ func (s *Snapshot) changesLoose(before *Snapshot, at sheetTopic) bool {
 	if maps.Equal(now, old) {
 		return false
 	}
-	known, rows, inPlace := map[uint64]bool{}, s.rowsOn(at.sheet), map[int]uint64{}
-	for _, look := range old {
-		known[look] = true
-	}
+	known, rows, inPlace := lists.SetOf(slices.Collect(maps.Values(old))), s.rowsOn(at.sheet), map[int]uint64{}
 	earlier := before.rowsOn(at.sheet)
 	for mark, row := range earlier {
 		inPlace[row] = old[mark]

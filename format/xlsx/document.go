@@ -35,8 +35,8 @@ type sheet struct {
 	hidden     bool
 }
 
-// openDocument reads a workbook except for the contents of its sheets.
-func openDocument(in *io.SectionReader) (*document, error) {
+// openDocument reads a workbook except for the contents of its sheets. Reading a cell needs the shared texts.
+func openDocument(in *io.SectionReader, needsTexts bool) (*document, error) {
 	archive, err := zipedit.Open(in, in.Size(), damagedError)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,9 @@ func openDocument(in *io.SectionReader) (*document, error) {
 	}
 
 	b.readStyles()
-	b.eachText(func(_ int, _, inner []byte) { b.texts = append(b.texts, richText(inner)) })
+	if needsTexts {
+		b.eachText(func(_ int, _, inner []byte) { b.texts = append(b.texts, richText(inner)) })
+	}
 	return b, b.Err()
 }
 

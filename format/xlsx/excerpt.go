@@ -2,6 +2,7 @@ package xlsx
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"io"
 	"iter"
@@ -13,6 +14,7 @@ import (
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/format/zipedit"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -58,7 +60,7 @@ func (Kind) CutExcerpts(old, now []byte, req workbook.ExcerptRequest) (before, a
 			return before, after, err
 		}
 	}
-	c := newVersionPair(a, b)
+	c := &versionPair{a: a, b: b, hasSameTexts: slices.EqualFunc(a.items, b.items, bytes.Equal)}
 	isKept, ok := c.selectRows(req)
 	if !ok || a != b && !c.hasSameOtherParts(req.Sheet) {
 		return before, after, errNoExcerpt
@@ -71,43 +73,54 @@ func (Kind) CutExcerpts(old, now []byte, req workbook.ExcerptRequest) (before, a
 	return before, after, err
 }
 
-// CutCommonRows implements workbook.Excerpter.
-func (Kind) CutCommonRows(files [][]byte, sheet int) (cut [][]byte, err error) {
-	all := make([]*version, len(files))
-	for i, file := range files {
-		if all[i], err = openVersion(file, sheet); err != nil {
-			return nil, err
-		}
+// SplitRows implements workbook.Kind.
+func (Kind) SplitRows(file []byte) (split workbook.SplitBook, err error) {
+	v, err := openVersion(file, 0)
+	if err != nil {
+		return split, err
 	}
-	isKept := all[0].table.findFormulas(false)
-	for _, v := range all[1:] {
-		a, b, c := &all[0].table, &v.table, newVersionPair(all[0], v)
-		if len(a.rows) != len(b.rows) {
-			return nil, errNoExcerpt
-		}
-		for j, r := range a.rows {
-			other := b.rows[j]
-			isKept[j] = isKept[j] || r.number <= workbook.TitleRows || other.number != r.number ||
-				!c.isSameRow(a.prefix, a.text[r.cells:r.to], b.text[other.cells:other.to])
-		}
+	sheets := []sheetText{v.table}
+	for _, other := range v.sheets[1:] {
+		s, _ := splitSheet(v.Part(other.file)) // on an error it has no rows, and stays whole
+		sheets = append(sheets, s)
 	}
-	for _, v := range all {
-		x, err := v.excerpt(sheet, isKept)
-		if err != nil {
-			return nil, err
+
+	var text, resolved []byte
+	for _, s := range sheets {
+		rows, cellEnd, ok := make([]workbook.RawRow, len(s.rows)), []byte("</"+s.prefix+"c>"), false
+		for i, r := range s.rows {
+			cells := bytes.ReplaceAll(s.text[r.cells:r.to], []byte(strconv.Itoa(r.number)+`"`), []byte("\x00\"")) // in their addresses
+			text, rows[i].Formulas = workbook.CountFromRow(text[:0], cells, "<"+s.prefix+"f", '<', r.number)
+			if resolved, ok = v.appendResolved(resolved[:0], s.prefix, text); !ok {
+				return split, errNoExcerpt
+			}
+			resolved = append(resolved, xmledit.Without(bytes.TrimSpace(s.text[r.from:r.cells]), "r", "spans")...)
+			rows[i].Number, rows[i].IsBlank, rows[i].Sum = r.number, !bytes.Contains(cells, cellEnd), sha256.Sum256(resolved)
 		}
-		cut = append(cut, x.Data)
+		split.Sheets = append(split.Sheets, rows)
 	}
-	return cut, nil
+
+	split.Styles = v.Part(stylesPart)
+	split.Without = func(omitted []workbook.OmittedRows) (_ []byte, err error) {
+		x := workbook.Excerpt{Data: file}
+		for i := 0; i < len(sheets) && err == nil; i++ {
+			if len(omitted[i]) > 0 {
+				v.table = sheets[i]
+				x, err = v.excerpt(i, lists.Map(v.table.rows, func(r rowText) bool { return omitted[i][r.number] == 0 }))
+			}
+		}
+		return x.Data, err
+	}
+	return split, v.Err()
 }
 
-func readDocument(file []byte) (*document, error) {
-	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+func readDocument(file []byte, needsTexts bool) (*document, error) {
+	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))), needsTexts)
 }
 
 func openVersion(file []byte, sheet int) (v *version, err error) {
 	v = &version{}
-	if v.document, err = readDocument(file); err != nil {
+	if v.document, err = readDocument(file, false); err != nil {
 		return nil, err
 	}
 	if sheet >= len(v.sheets) {
@@ -128,7 +141,7 @@ func splitSheet(text []byte) (s sheetText, err error) {
 		data, ok = xmledit.Next(text, data.To)
 	}
 	if !ok {
-		return s, errNoExcerpt
+		return sheetText{}, errNoExcerpt
 	}
 	s = sheetText{text: text, from: data.To, to: data.To, prefix: xmledit.Prefix(text[data.From:data.To])}
 	end, last := []byte("</"+s.prefix+"row>"), 0
@@ -138,7 +151,7 @@ func splitSheet(text []byte) (s sheetText, err error) {
 			break
 		}
 		if !ok || !t.Opens("row") {
-			return s, errNoExcerpt
+			return sheetText{}, errNoExcerpt
 		}
 		number, _ := strconv.Atoi(string(xmledit.Raw(text[t.From:t.To], "r")))
 		length := 0
@@ -146,13 +159,13 @@ func splitSheet(text []byte) (s sheetText, err error) {
 			length = bytes.Index(text[t.To:], end) + len(end)
 		}
 		if number <= last || !t.Empty && length < len(end) {
-			return s, errNoExcerpt
+			return sheetText{}, errNoExcerpt
 		}
 		s.rows = append(s.rows, rowText{number, s.to, t.To, t.To + length})
 		s.to, last = t.To+length, number
 	}
 	if hasMarkup(text[s.from:s.to]) {
-		return s, errNoExcerpt
+		return sheetText{}, errNoExcerpt
 	}
 	return s, nil
 }
@@ -251,31 +264,28 @@ type versionPair struct {
 	resolved     [2][]byte
 }
 
-func newVersionPair(a, b *version) *versionPair {
-	return &versionPair{a: a, b: b, hasSameTexts: slices.EqualFunc(a.items, b.items, bytes.Equal)}
-}
-
 // isSameRow reports whether the XML of a row is equal in both versions, apart from the indexes of shared
 // strings, which spreadsheets reassign when they save.
 func (c *versionPair) isSameRow(prefix string, a, b []byte) bool {
 	if c.hasSameTexts {
 		return bytes.Equal(a, b)
 	}
-	for side, row := range [][]byte{a, b} {
-		items, out, done, isWhole := []*version{c.a, c.b}[side].items, c.resolved[side][:0], 0, true
-		ok := textReferences(row, prefix, func(from, to, number int) {
-			isWhole = isWhole && number < len(items)
-			if isWhole {
-				out = append(append(out, row[done:from]...), items[number]...)
-				done = to
-			}
-		})
-		if !ok || !isWhole {
-			return false
+	var okA, okB bool
+	c.resolved[0], okA = c.a.appendResolved(c.resolved[0][:0], prefix, a)
+	c.resolved[1], okB = c.b.appendResolved(c.resolved[1][:0], prefix, b)
+	return okA && okB && bytes.Equal(c.resolved[0], c.resolved[1])
+}
+
+// appendResolved appends the XML of a row, with its shared strings in place of their indexes.
+func (v *version) appendResolved(dst []byte, prefix string, row []byte) (_ []byte, ok bool) {
+	done, isWhole := 0, true
+	ok = textReferences(row, prefix, func(from, to, number int) {
+		isWhole = isWhole && number < len(v.items)
+		if isWhole {
+			dst, done = append(append(dst, row[done:from]...), v.items[number]...), to
 		}
-		c.resolved[side] = append(out, row[done:]...)
-	}
-	return bytes.Equal(c.resolved[0], c.resolved[1])
+	})
+	return append(dst, row[done:]...), ok && isWhole
 }
 
 // hasSameLooks reports whether two rows differ only in values and in the results of formulas.
@@ -375,7 +385,10 @@ func (c *versionPair) selectRows(req workbook.ExcerptRequest) (isKept []bool, ok
 	if !ok {
 		return nil, false
 	}
-	isKept = s.findFormulas(true)
+	isKept = s.findFormulas()
+	if len(req.Keys) > 0 {
+		c.a.texts = lists.Map(c.a.items, richText)
+	}
 	var cells []cell
 	kept := 0
 	for i, r := range s.rows {
@@ -395,9 +408,9 @@ func (c *versionPair) selectRows(req workbook.ExcerptRequest) (isKept []bool, ok
 }
 
 // findFormulas reports for each row whether an excerpt needs it for its formulas. A column that is filled
-// down needs only its ends, which also say how far a shared formula reaches. With keepsReaders, all
-// formulas that read other rows are needed, since an edit of these makes their results stale.
-func (s *sheetText) findFormulas(keepsReaders bool) (isNeeded []bool) {
+// down needs only its ends, which also say how far a shared formula reaches. All formulas that read
+// other rows are needed, since an edit of these makes their results stale.
+func (s *sheetText) findFormulas() (isNeeded []bool) {
 	isNeeded = make([]bool, len(s.rows))
 	isReader := map[string]bool{} // by group of shared formulas
 	start, above, arrayEnd := []byte("<"+s.prefix+"f"), "", 0
@@ -412,7 +425,7 @@ func (s *sheetText) findFormulas(keepsReaders bool) (isNeeded []bool) {
 			group := xmledit.Get(c.f.open, "si")
 			bare, isOwn := formula.ReadsOwnRow(c.f.text, r.number)
 			if c.f.text != "" {
-				isReader[group] = keepsReaders && !isOwn
+				isReader[group] = !isOwn
 			}
 			if c.f.isArray() {
 				arrayEnd = max(arrayEnd, c.f.area.Bottom.N)
@@ -470,7 +483,7 @@ func (v *version) excerpt(sheet int, isKept []bool) (x workbook.Excerpt, err err
 	}
 	data, err := v.Bytes()
 	return workbook.Excerpt{Data: data, Edges: edges, Expand: func(edited []byte) ([]byte, error) {
-		b, err := readDocument(edited)
+		b, err := readDocument(edited, false)
 		if err != nil {
 			return nil, err
 		}

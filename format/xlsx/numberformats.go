@@ -77,7 +77,7 @@ const formattedWidth = "16"
 // header, also for those among texts. codeOf gets the index of a row below the header, and a heading. It
 // returns "" to leave that cell alone.
 func SetNumberFormats(file []byte, codeOf func(row int, heading string) string) ([]byte, error) {
-	b, err := readDocument(file)
+	b, err := readDocument(file, true)
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func (Kind) Suffixes() []string { return []string{".xlsx", ".xlsm"} }
 func (Kind) Begins(head []byte) bool { return len(head) > 4 && string(head[:4]) == "PK\x03\x04" }
 
 // Open implements workbook.Kind.
-func (Kind) Open(in *io.SectionReader) (workbook.Book, error) { return openDocument(in) }
+func (Kind) Open(in *io.SectionReader) (workbook.Book, error) { return openDocument(in, true) }
 
 // notesOnZeros returns a note for each column whose numbers are displayed with leading zeros that are not
 // part of the value. The sheet must have been read before.

@@ -2,8 +2,11 @@ package xlsx_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/xuri/excelize/v2"
@@ -18,9 +21,20 @@ import (
 
 const longRows = 160
 
-var books = workbook.Format{Kind: xlsx.Kind{}}
+// unsplit is a kind whose workbooks are always read whole.
+type unsplit struct{ workbook.Kind }
 
-// longBook returns a workbook whose table is longer than the rows that every excerpt has, after some edits.
+func (unsplit) SplitRows([]byte) (workbook.SplitBook, error) {
+	return workbook.SplitBook{}, errors.ErrUnsupported
+}
+
+var (
+	books      = workbook.Format{Kind: xlsx.Kind{}}
+	wholeBooks = workbook.Format{Kind: unsplit{xlsx.Kind{}}}
+	listKeys   = map[string][]string{"List": {"id"}}
+)
+
+// longBook returns a workbook whose table is long enough for excerpts, after some edits.
 func longBook(t *testing.T, isShared bool, edits ...string) []byte {
 	f := excelize.NewFile()
 	must.Do(t, f.SetSheetName("Sheet1", "List"))
@@ -33,14 +47,16 @@ func longBook(t *testing.T, isShared bool, edits ...string) []byte {
 		must.Do(t, f.SetCellFormula("List", "C110", "B110*2", excelize.FormulaOpts{Type: &kind, Ref: &area}))
 	}
 	for _, edit := range append([]string{"Sums set A1 =SUM(List!B2:B160)|=List!B130|7"}, edits...) {
-		must.Do(t, office.Run(f, edit))
+		for command := range strings.SplitSeq(edit, "; ") {
+			must.Do(t, office.Run(f, command))
+		}
 	}
 	out, err := f.WriteToBuffer()
 	must.Do(t, err)
 	return out.Bytes()
 }
 
-func TestEditsOfValuesAreSettled(t *testing.T) {
+func TestEditsOfValuesAndNewRowsAreSettled(t *testing.T) {
 	const ours, theirs = "List set B120 77", "List set D140 new"
 	for _, c := range []struct {
 		name, theirs, merged string
@@ -51,14 +67,16 @@ func TestEditsOfValuesAreSettled(t *testing.T) {
 		{"a formula that has arrived", "List set C140 =B140*3", "List set C140 =B140*3", true},
 		{"a value typed over a formula", "List set C140 5", theirs, false},
 		{"a lost range", "Sums set A1 =SUM(List!B2:B150)", theirs, false},
-		{"a key", "List set A130 other", "List set A130 other", false},
-		{"a new row", "List set A161 new|1", "List set A161 new|1", false},
-		{"a row from elsewhere", theirs, "List insert-row 130", false},
+		{"a key", "List set A130 other", "List set A130 other", true},
+		{"a new row", "List set A161 new|1", "List set A161 new|1", true},
+		{"a row from elsewhere", theirs, "List insert-row 130", true},
+		{"an inserted row", "List insert-row 130", "List insert-row 130", true},
+		{"a column without its formula", theirs, "List delete-column C", false},
 	} {
 		for _, isShared := range []bool{false, true} {
 			sides := []workbook.Side{{Data: longBook(t, isShared, ours)}, {Data: longBook(t, isShared, c.theirs)}}
-			m := workbook.Merge{Base: longBook(t, isShared), Sides: sides}
-			if got := books.IsSettled(longBook(t, isShared, ours, c.merged), m, []string{"id"}); got != c.want {
+			m := workbook.Merge{Base: longBook(t, isShared), Sides: sides, Keys: listKeys}
+			if got := books.IsSettled(longBook(t, isShared, ours, c.merged), m); got != c.want {
 				t.Errorf("%s, shared %t: settled is %t", c.name, isShared, got)
 			}
 		}
@@ -71,7 +89,8 @@ func randomBookEdit(r *rand.Rand) string {
 		"List set B%d 9", "List set B%d 8", "List set D%d text", "List set D%d 12", "List set B%d n/a", "Sums set C1 %d",
 		"List set C%d 5", "List set C%d =B2*3", "List set C%d =B3*4", "List set D%d =B5", "Sums set B1 =List!B%d",
 		"List set A%d one", "List set A%d two", "List set A%d k130|4 k129|3", "List delete-row %d", "List insert-row %d",
-		"List set A161 new%d|1", "Sums set A1 =SUM(List!B2:B%d)",
+		"List set A161 new%d|1", "Sums set A1 =SUM(List!B2:B%d)", "List insert-row 40; List set A40 in%d|1|=B40*2",
+		"List insert-row 161; List set A161 end%d|1; Sums set A1 =SUM(List!B2:B161)", "List set C110 =B%d*2",
 	}
 	if r.IntN(2) == 0 {
 		edits = edits[:6]
@@ -79,22 +98,27 @@ func randomBookEdit(r *rand.Rand) string {
 	return fmt.Sprintf(edits[r.IntN(len(edits))], row)
 }
 
-func TestSettledWorkbooksNeedNoMergeOfFormulas(t *testing.T) {
+func TestExcerptsMergeFormulasLikeWholeWorkbooks(t *testing.T) {
 	settled, rounds := 0, tier.Rounds(t, 420)
 	random.Each(t, rounds, func(t *testing.T, seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		isShared, ours, theirs := r.IntN(2) == 0, randomBookEdit(r), randomBookEdit(r)
 		edits := [][]string{{ours, theirs}, {theirs, ours}, {ours}, {ours, theirs, randomBookEdit(r)}}[r.IntN(4)]
 		sides := []workbook.Side{{Data: longBook(t, isShared, ours)}, {Data: longBook(t, isShared, theirs)}}
-		m := workbook.Merge{Base: longBook(t, isShared), Sides: sides, Keys: map[string][]string{"List": {"id"}}}
+		m := workbook.Merge{Base: longBook(t, isShared), Sides: sides, Keys: listKeys}
 		merged := longBook(t, isShared, edits...)
 
-		want, err := books.MergeFormulas(merged, m)
+		want, err := wholeBooks.MergeFormulas(merged, m)
 		must.Do(t, err)
-		if len(want.Conflicts) > 0 && books.IsSettled(nil, m, []string{"id"}) {
+		got, err := books.MergeFormulas(merged, m)
+		must.Do(t, err)
+		if !slices.Equal(got.Conflicts, want.Conflicts) || !bytes.Equal(got.Data, want.Data) {
+			t.Errorf("%q and %q merge differently in %q: conflicts %v, want %v", ours, theirs, edits, got.Conflicts, want.Conflicts)
+		}
+		if len(want.Conflicts) > 0 && books.IsSettled(nil, m) {
 			t.Errorf("%q and %q are settled, but %q has the conflicts %v", ours, theirs, edits, want.Conflicts)
 		}
-		if !books.IsSettled(merged, m, []string{"id"}) {
+		if !books.IsSettled(merged, m) {
 			return
 		}
 		settled++

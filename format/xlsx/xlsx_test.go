@@ -21,7 +21,7 @@ import (
 var workbooks = workbook.Format{Kind: Kind{}}
 
 func openBytes(file []byte) (*document, error) {
-	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))), true)
 }
 
 // sampleWorkbook returns an XLSX file with two sheets. One has notes. The other has a title, a table with a
@@ -189,7 +189,7 @@ func TestEditClearsDependentFormulaResults(t *testing.T) {
 		f.SetCellFormula("sums", "A3", "total+1")))
 	var book bytes.Buffer
 	must.Do(t, errors.Join(f.Write(&book), f.Close()))
-	b, err := openDocument(io.NewSectionReader(bytes.NewReader(book.Bytes()), 0, int64(book.Len())))
+	b, err := openDocument(io.NewSectionReader(bytes.NewReader(book.Bytes()), 0, int64(book.Len())), true)
 	must.Do(t, err)
 	for _, s := range b.sheets { // add cached results, as a spreadsheet would
 		b.Put(s.file, regexp.MustCompile(`</f>(<v></v>|<v/>|)</c>`).ReplaceAll(b.Part(s.file), []byte("</f><v>-8</v></c>")))

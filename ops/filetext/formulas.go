@@ -38,6 +38,7 @@ func (b *Book) MergeFormulas(ctx context.Context, merged []byte, build func() (*
 		return nil, nil, err
 	}
 	view := View{Outline: d.Outline}
+	sides.Keys = map[string][]string{}
 	for _, part := range d.Parts {
 		sheet, err := part.File.FollowSheet(d.Data())
 		if err != nil {
@@ -108,14 +109,8 @@ func (b *Book) readMerge(ctx context.Context, merged []byte) (m workbook.Merge, 
 		return m, cmp.Or(ctx.Err(), ErrNoBase)
 	}
 
-	var key []string
-	for _, t := range choice.sides[0].view.Tables {
-		if shown, err := b.Open(ctx, t.Table); err == nil { // building the workbook reports the error
-			key = append(key, shown.Schema.Key...)
-		}
-	}
-	m.Base, m.Keys = choice.base.data, map[string][]string{}
-	if choice.isLarge && b.File.kind().IsSettled(merged, m, key) {
+	m.Base, m.Keys = choice.base.data, choice.keys
+	if b.File.kind().IsSettled(merged, m) {
 		m.Base = nil
 	}
 	return m, nil

@@ -8,6 +8,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/keyless"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/internal/lists"
@@ -39,7 +40,8 @@ func PatchRows(ctx context.Context, r Tables, name Name, view View, data []byte)
 	return d, d.Replace(data)
 }
 
-func patchTable(ctx context.Context, r Tables, name Name, s TableView, sheets []string, data []byte) (*Part, change.List, error) {
+// readTable reads one table of a saved version as it is. It also returns the table's hidden keys.
+func readTable(ctx context.Context, r Tables, name Name, s TableView, data []byte) (*Part, *keyless.Snapshot, error) {
 	shown, err := r.Open(ctx, s.Table)
 	if err != nil {
 		return nil, nil, err
@@ -50,11 +52,16 @@ func patchTable(ctx context.Context, r Tables, name Name, s TableView, sheets []
 	}
 	part := &Part{View: &importer.View{Columns: s.Columns, Reading: s.Reading}, Shown: shown}
 	part.Reading.Format, part.Reading.Known = name.Format, known.WithOrder(s.Keys)
+	part.File, err = part.ReadCopy(ctx, shown, data)
+	return part, known, err
+}
 
-	file, err := part.ReadCopy(ctx, shown, data)
+func patchTable(ctx context.Context, r Tables, name Name, s TableView, sheets []string, data []byte) (*Part, change.List, error) {
+	part, known, err := readTable(ctx, r, name, s, data)
 	if err != nil {
 		return nil, nil, err
 	}
+	shown, file := part.Shown, part.File
 	if unknown := file.UnknownTo(shown.Schema); len(unknown) > 0 {
 		return nil, nil, fmt.Errorf("its column %s is not in table %s", unknown[0], s.Table)
 	}

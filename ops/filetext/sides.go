@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/format"
 	"aergo/format/form"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 )
 
 // After a merge a workbook has a saved version from each side. The merged form has every change that staging
@@ -55,10 +57,11 @@ type Choice struct {
 	Conflicts []string // what differs between the sides
 	Settled   []string // likewise, if an upload has chosen between them
 
-	base         *savedSide // from which the sides have parted; nil if the clone lacks it
-	baseRevision string     // a commit that has it
-	failure      error      // why the sides cannot be read
-	isLarge      bool       // see isLargeBook
+	base         *savedSide          // from which the sides have parted; nil if the clone lacks it
+	baseRevision string              // a commit that has it
+	failure      error               // why the sides cannot be read
+	isLarge      bool                // see isLargeBook
+	keys         map[string][]string // the key columns of the versions' tables, by sheet
 }
 
 // ChooseSide returns the choice among the versions, which it makes once.
@@ -66,7 +69,7 @@ func (b *Book) ChooseSide(ctx context.Context) (*Choice, error) {
 	if b.choice != nil {
 		return b.choice, nil
 	}
-	b.choice = &Choice{}
+	b.choice = &Choice{keys: map[string][]string{}}
 	if !b.IsMerged() {
 		return b.choice, nil
 	}
@@ -237,7 +240,7 @@ func (b *Book) takeSnapshots(ctx context.Context, base *savedSide, sides []*save
 	if b.choice.isLarge {
 		wanted = slices.DeleteFunc(wanted, func(side *savedSide) bool { return !side.isResaved })
 	}
-	if len(wanted) < 2 {
+	if len(wanted) < 2 || wanted[0] == base && b.snapshotExcerpts(ctx, wanted) {
 		return nil
 	}
 	for _, side := range wanted {
@@ -246,6 +249,33 @@ func (b *Book) takeSnapshots(ctx context.Context, base *savedSide, sides []*save
 		}
 	}
 	return nil
+}
+
+// snapshotExcerpts describes a base and its sides without their common rows. That is enough if they have the
+// same rows and looks: they need no patch then, and a column's usual format is of no concern.
+func (b *Book) snapshotExcerpts(ctx context.Context, all []*savedSide) bool {
+	if slices.ContainsFunc(all, func(side *savedSide) bool { return side.isResaved || len(side.view.Tables) == 0 }) {
+		return false
+	}
+	x := b.File.kind().CutCommonRows(lists.Map(all, func(side *savedSide) []byte { return side.data }), b.choice.keys)
+	if x == nil || !x.HasSameStyles {
+		return false
+	}
+
+	for i, side := range all {
+		d := &Draft{}
+		for _, t := range side.view.Tables {
+			part, _, err := readTable(ctx, b, b.File.Name, t, x.Files[i])
+			if err != nil {
+				return false
+			}
+			d.Parts = append(d.Parts, part)
+		}
+		if side.describe(d) != nil || !side.snapshot.HasRowsOf(all[0].snapshot) || len(side.differences(all[0], nil)) > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 func (b *Book) readSide(ctx context.Context, v Version) (side *savedSide, err error) {
@@ -261,10 +291,20 @@ func (b *Book) readSide(ctx context.Context, v Version) (side *savedSide, err er
 		return nil, err
 	}
 	side.program, side.foreign = opened.Program(), opened.Foreign()
+	for _, t := range side.view.Tables {
+		shown, err := b.Open(ctx, t.Table)
+		if err != nil { // building the workbook reports it, and the next one
+			continue
+		}
+		if at, err := workbook.Choose(opened.Sheets(), format.Options{Sheet: t.Reading.Sheet, Key: shown.Schema.Key}); err == nil {
+			b.choice.keys[opened.Sheets()[at].Name] = shown.Schema.Key
+		}
+	}
 	return side, nil
 }
 
 func (b *Book) takeSnapshot(ctx context.Context, side *savedSide) error {
+	side.snapshot = nil
 	if len(side.view.Tables) == 0 {
 		return nil
 	}
@@ -272,9 +312,11 @@ func (b *Book) takeSnapshot(ctx context.Context, side *savedSide) error {
 	if err != nil { // only its program is known then
 		return ctx.Err()
 	}
-	for _, c := range d.Patched {
-		side.patched = append(side.patched, c.Tuple)
-	}
+	side.patched = lists.Map(d.Patched, func(c format.Change) []byte { return c.Tuple })
+	return side.describe(d)
+}
+
+func (side *savedSide) describe(d *Draft) error {
 	stripped, err := d.Book().Strip()
 	if err != nil {
 		return err
