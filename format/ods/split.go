@@ -12,7 +12,7 @@ import (
 )
 
 // SplitRows implements workbook.Kind.
-func (Kind) SplitRows(file []byte) (split workbook.SplitBook, err error) {
+func (Kind) SplitRows(file []byte, _ workbook.SplitBook) (split workbook.SplitBook, err error) {
 	a, err := zipedit.OpenBytes(file)
 	if err != nil {
 		return split, err
@@ -41,7 +41,7 @@ func (Kind) SplitRows(file []byte) (split workbook.SplitBook, err error) {
 		t, number = end, number+repeats(&xmledit.Node{Raw: text[t.From:t.To]}, rowsRepeated)
 	}
 
-	split.Without = func(rows []workbook.OmittedRows) ([]byte, error) {
+	split.Without = func(rows []map[int]int) ([]byte, error) {
 		omitted := slices.DeleteFunc(slices.Clone(places), func(p place) bool { return rows[p.sheet][p.row] == 0 })
 		var out []byte
 		done, run := 0, 0

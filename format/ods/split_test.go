@@ -18,7 +18,7 @@ import (
 // unsplit is a kind whose workbooks are always read whole.
 type unsplit struct{ Kind }
 
-func (unsplit) SplitRows([]byte) (workbook.SplitBook, error) {
+func (unsplit) SplitRows([]byte, workbook.SplitBook) (workbook.SplitBook, error) {
 	return workbook.SplitBook{}, errors.ErrUnsupported
 }
 

@@ -13,17 +13,16 @@ import (
 // SplitBook is a workbook whose rows can be compared, and left out.
 type SplitBook struct {
 	Sheets [][]RawRow
-	Styles []byte // the XML to which the formats of its cells refer
-	// Without returns the workbook without some rows of each sheet. The others keep their numbers.
-	Without func(omitted []OmittedRows) ([]byte, error)
+	Styles []byte   // the XML to which the formats of its cells refer
+	Texts  [][]byte // likewise, their shared strings
+	// Without returns the workbook without the rows in each sheet's map. The others keep their numbers.
+	Without func(omitted []map[int]int) ([]byte, error)
 }
-
-// OmittedRows maps the numbers of rows to those that they have in the first of several versions.
-type OmittedRows = map[int]int
 
 // RawRow describes the XML of a row by what stays the same when it moves; see [CountFromRow].
 type RawRow struct {
 	Number   int
+	XML      []byte // as it is; may be nil
 	IsBlank  bool
 	Sum      [sha256.Size]byte
 	Formulas string
@@ -62,7 +61,7 @@ func CountFromRow(all, text []byte, open string, end byte, row int) (_ []byte, f
 type Excerpts struct {
 	Files         [][]byte
 	HasSameStyles bool
-	omitted       [][]OmittedRows // by version and sheet
+	omitted       [][]map[int]int // by version and sheet, from a row's number to that in the first version
 }
 
 // CutCommonRows returns excerpts of the files, or nil unless most rows can be omitted. keys has the key
@@ -72,10 +71,10 @@ func (f Format) CutCommonRows(files [][]byte, keys map[string][]string) *Excerpt
 	if err != nil {
 		return nil
 	}
-	x := &Excerpts{HasSameStyles: true, omitted: make([][]OmittedRows, len(files))}
+	x := &Excerpts{HasSameStyles: true, omitted: make([][]map[int]int, len(files))}
 	books := make([]SplitBook, len(files))
 	for v, file := range files {
-		if books[v], err = f.SplitRows(file); err != nil || len(books[v].Sheets) != len(first.Sheets()) {
+		if books[v], err = f.SplitRows(file, books[0]); err != nil || len(books[v].Sheets) != len(first.Sheets()) {
 			return nil
 		}
 		x.HasSameStyles = x.HasSameStyles && bytes.Equal(books[v].Styles, books[0].Styles)
@@ -112,8 +111,8 @@ func findKeyRow(s Sheet, key []string) (row int) {
 }
 
 // findInnerRows returns the rows to omit from each version of a sheet, below its header.
-func findInnerRows(versions [][]RawRow, header int) []OmittedRows {
-	base, inner, start := versions[0], lists.Map(versions, func([]RawRow) OmittedRows { return OmittedRows{} }), 0
+func findInnerRows(versions [][]RawRow, header int) []map[int]int {
+	base, inner, start := versions[0], lists.Map(versions, func([]RawRow) map[int]int { return map[int]int{} }), 0
 	matches := lists.Map(versions, func(rows []RawRow) []int { return matchRows(base, rows) })
 	for j := 1; j < len(base); j++ {
 		isApart := func(numbers []int) bool { return numbers[j-1] == 0 || numbers[j] != numbers[j-1]+1 }

@@ -21,8 +21,8 @@ type Kind interface {
 	Begins(head []byte) bool
 	// Open opens a workbook, which keeps reading from in.
 	Open(in *io.SectionReader) (Book, error)
-	// SplitRows finds the rows of a workbook without parsing their cells.
-	SplitRows(file []byte) (SplitBook, error)
+	// SplitRows finds the rows of a workbook without parsing their cells. known is another version, or zero.
+	SplitRows(file []byte, known SplitBook) (SplitBook, error)
 	// New returns a workbook without sheets.
 	New() Book
 	// SheetName shortens name to a valid sheet name.

@@ -74,7 +74,7 @@ func (Kind) CutExcerpts(old, now []byte, req workbook.ExcerptRequest) (before, a
 }
 
 // SplitRows implements workbook.Kind.
-func (Kind) SplitRows(file []byte) (split workbook.SplitBook, err error) {
+func (Kind) SplitRows(file []byte, known workbook.SplitBook) (split workbook.SplitBook, err error) {
 	v, err := openVersion(file, 0)
 	if err != nil {
 		return split, err
@@ -86,22 +86,28 @@ func (Kind) SplitRows(file []byte) (split workbook.SplitBook, err error) {
 	}
 
 	var text, resolved []byte
-	for _, s := range sheets {
+	isAlike := len(known.Sheets) == len(sheets) && slices.EqualFunc(known.Texts, v.items, bytes.Equal)
+	for n, s := range sheets {
 		rows, cellEnd, ok := make([]workbook.RawRow, len(s.rows)), []byte("</"+s.prefix+"c>"), false
 		for i, r := range s.rows {
+			if isAlike && i < len(known.Sheets[n]) && bytes.Equal(known.Sheets[n][i].XML, s.of(r)) {
+				rows[i] = known.Sheets[n][i]
+				continue
+			}
 			cells := bytes.ReplaceAll(s.text[r.cells:r.to], []byte(strconv.Itoa(r.number)+`"`), []byte("\x00\"")) // in their addresses
 			text, rows[i].Formulas = workbook.CountFromRow(text[:0], cells, "<"+s.prefix+"f", '<', r.number)
 			if resolved, ok = v.appendResolved(resolved[:0], s.prefix, text); !ok {
 				return split, errNoExcerpt
 			}
 			resolved = append(resolved, xmledit.Without(bytes.TrimSpace(s.text[r.from:r.cells]), "r", "spans")...)
-			rows[i].Number, rows[i].IsBlank, rows[i].Sum = r.number, !bytes.Contains(cells, cellEnd), sha256.Sum256(resolved)
+			rows[i].Number, rows[i].XML = r.number, s.of(r)
+			rows[i].IsBlank, rows[i].Sum = !bytes.Contains(cells, cellEnd), sha256.Sum256(resolved)
 		}
 		split.Sheets = append(split.Sheets, rows)
 	}
 
-	split.Styles = v.Part(stylesPart)
-	split.Without = func(omitted []workbook.OmittedRows) (_ []byte, err error) {
+	split.Styles, split.Texts = v.Part(stylesPart), v.items
+	split.Without = func(omitted []map[int]int) (_ []byte, err error) {
 		x := workbook.Excerpt{Data: file}
 		for i := 0; i < len(sheets) && err == nil; i++ {
 			if len(omitted[i]) > 0 {

@@ -24,7 +24,7 @@ const longRows = 160
 // unsplit is a kind whose workbooks are always read whole.
 type unsplit struct{ workbook.Kind }
 
-func (unsplit) SplitRows([]byte) (workbook.SplitBook, error) {
+func (unsplit) SplitRows([]byte, workbook.SplitBook) (workbook.SplitBook, error) {
 	return workbook.SplitBook{}, errors.ErrUnsupported
 }
 

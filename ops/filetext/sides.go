@@ -292,12 +292,10 @@ func (b *Book) readSide(ctx context.Context, v Version) (side *savedSide, err er
 	}
 	side.program, side.foreign = opened.Program(), opened.Foreign()
 	for _, t := range side.view.Tables {
-		shown, err := b.Open(ctx, t.Table)
-		if err != nil { // building the workbook reports it, and the next one
-			continue
-		}
-		if at, err := workbook.Choose(opened.Sheets(), format.Options{Sheet: t.Reading.Sheet, Key: shown.Schema.Key}); err == nil {
-			b.choice.keys[opened.Sheets()[at].Name] = shown.Schema.Key
+		if shown, err := b.Open(ctx, t.Table); err == nil { // building the workbook reports both errors
+			if at, err := workbook.Choose(opened.Sheets(), format.Options{Sheet: t.Reading.Sheet, Key: shown.Schema.Key}); err == nil {
+				b.choice.keys[opened.Sheets()[at].Name] = shown.Schema.Key
+			}
 		}
 	}
 	return side, nil
