@@ -112,7 +112,8 @@ func findKeyRow(s Sheet, key []string) (row int) {
 
 // findInnerRows returns the rows to omit from each version of a sheet, below its header.
 func findInnerRows(versions [][]RawRow, header int) []map[int]int {
-	base, inner, start := versions[0], lists.Map(versions, func([]RawRow) map[int]int { return map[int]int{} }), 0
+	base, start := versions[0], 0
+	inner := lists.Map(versions, func([]RawRow) map[int]int { return make(map[int]int, len(base)) })
 	matches := lists.Map(versions, func(rows []RawRow) []int { return matchRows(base, rows) })
 	for j := 1; j < len(base); j++ {
 		isApart := func(numbers []int) bool { return numbers[j-1] == 0 || numbers[j] != numbers[j-1]+1 }
@@ -129,15 +130,14 @@ func findInnerRows(versions [][]RawRow, header int) []map[int]int {
 
 // matchRows returns for each row of base the number of the next equal one in rows, or 0.
 func matchRows(base, rows []RawRow) []int {
-	numbers, last := make(map[[sha256.Size]byte][]int, len(rows)), 0
-	for _, r := range rows {
-		numbers[r.Sum] = append(numbers[r.Sum], r.Number)
-	}
-	return lists.Map(base, func(r RawRow) int {
-		if i, _ := slices.BinarySearch(numbers[r.Sum], last+1); i < len(numbers[r.Sum]) {
-			last = numbers[r.Sum][i]
-			return last
+	const reach = 1000 // rows that have moved further do not count as common
+	numbers, next := make([]int, len(base)), 0
+	for j := range base {
+		for i := max(next, j-reach); i < min(len(rows), j+reach) && numbers[j] == 0; i++ {
+			if rows[i].Sum == base[j].Sum {
+				numbers[j], next = rows[i].Number, i+1
+			}
 		}
-		return 0
-	})
+	}
+	return numbers
 }
