@@ -10,6 +10,7 @@ import (
 	"aergo/branch/dirtyrows"
 	"aergo/consensus/directory"
 	"aergo/dtt"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/execution"
@@ -22,10 +23,7 @@ import (
 
 // addPrefix records that one of the transactions in s reads all rows whose keys begin with prefix.
 func (s *stage) addPrefix(prefix string) {
-	if s.prefixes == nil {
-		s.prefixes = map[string]bool{}
-	}
-	s.prefixes[prefix] = true
+	lists.Put(&s.prefixes, prefix, true)
 	if !slices.Contains(s.prefixLengths, len(prefix)) {
 		s.prefixLengths = append(s.prefixLengths, len(prefix))
 	}

@@ -7,6 +7,7 @@ import (
 	"aergo/format/arena"
 	"aergo/format/infer"
 	"aergo/format/locale"
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/inputerr"
@@ -206,10 +207,7 @@ func (t *Table) setNotation(name string, w locale.Style) {
 	if w == (locale.Style{}) {
 		return
 	}
-	if t.dialect.Notations == nil {
-		t.dialect.Notations = map[string]locale.Style{}
-	}
-	t.dialect.Notations[name] = w
+	lists.Put(&t.dialect.Notations, name, w)
 }
 
 // cellEncoder encodes cells that are not written in aergo's default notation, such as numbers with a decimal

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -66,10 +67,7 @@ func (s *Schema) SetNote(name, text string) {
 		delete(s.Notes, name)
 		return
 	}
-	if s.Notes == nil {
-		s.Notes = map[string]string{}
-	}
-	s.Notes[name] = text
+	lists.Put(&s.Notes, name, text)
 }
 
 // DescribeNote names a note for messages. By convention a note is named after its topic, followed by a dot

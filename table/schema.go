@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"aergo/internal/lists"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
@@ -115,11 +116,7 @@ func (s *Schema) Column(name string) (Column, bool) {
 	if s == nil {
 		return Column{}, false
 	}
-	i := slices.IndexFunc(s.Columns, func(c Column) bool { return c.Name == name })
-	if i < 0 {
-		return Column{}, false
-	}
-	return s.Columns[i], true
+	return lists.Find(s.Columns, func(c Column) bool { return c.Name == name })
 }
 
 // Suspends reports whether a rule on the columns with the given IDs is not enforced, because one of the

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/format/linemerge"
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/worktree/journal"
 	"aergo/worktree/record"
@@ -124,9 +125,6 @@ func (pf *plainFiles) store(name string, w *record.File, copied, file []byte) er
 	if !bytes.Equal(copied, file) {
 		w.Sighting = record.Sighting{}
 	}
-	if pf.record.Plain == nil {
-		pf.record.Plain = map[string]*record.File{}
-	}
-	pf.record.Plain[name] = w
+	lists.Put(&pf.record.Plain, name, w)
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/table"
@@ -150,10 +151,7 @@ func (r *Replay) prepare(ctx context.Context, v Version, req Request) (isDone bo
 		}
 		return false, t.update(ctx, func() (err error) { // with this copy, staging finds the rename
 			w := &record.File{}
-			if t.record.Plain == nil {
-				t.record.Plain = map[string]*record.File{}
-			}
-			t.record.Plain[v.Was] = w
+			lists.Put(&t.record.Plain, v.Was, w)
 			t.disk.Remove(v.Was)
 			w.Copy, err = t.contents.Put(v.Data)
 			return err

@@ -20,6 +20,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -192,10 +193,7 @@ func EachCell(ctx context.Context, tree state.Tree, fn func(row, field string, c
 func Cells(ctx context.Context, tree state.Tree, row string) (open map[string]cellmerge.Cell, err error) {
 	err = each(ctx, tree, cellPrefix+rowID(row), func(_, record []byte) error {
 		a, err := decodeAlternative(record)
-		if open == nil {
-			open = map[string]cellmerge.Cell{}
-		}
-		open[a.field] = append(open[a.field], a.Alternative)
+		lists.Put(&open, a.field, append(open[a.field], a.Alternative))
 		return err
 	})
 	return open, err

@@ -13,6 +13,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/wal"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -112,10 +113,7 @@ func (c *Contents) addRef(batch object.Hash, delta int, last *branch.PoolReceipt
 	if last != nil {
 		m.last = last
 	}
-	if c.known == nil {
-		c.known = map[object.Hash]receiptRef{}
-	}
-	c.known[batch] = m
+	lists.Put(&c.known, batch, m)
 }
 
 // Load reads the inbox's newest file, and returns the accepted batches and the outcomes in it.

@@ -9,6 +9,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/branch/wal"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -92,10 +93,7 @@ func (j *Journal) write(at wal.Position, fresh bool, records [][]byte) (wal.Posi
 	if versioned := wal.VersionRecord(poolVersion); slices.ContainsFunc(records, needsVersion2) && !bytes.Equal(records[0], versioned) {
 		records = append([][]byte{versioned}, records...)
 	}
-	sizeBytes := 0
-	for _, r := range records {
-		sizeBytes += len(r)
-	}
+	sizeBytes := lists.Sum(records, func(r []byte) int { return len(r) })
 	last := records[len(records)-1]
 	if sizeBytes+wal.HeadBytes > wal.MaxBytes && (last[1] == recordDone || last[1] == recordDoneOpaque) {
 		return j.write(at, fresh, records[:len(records)-1])

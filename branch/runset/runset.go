@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sort"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -165,20 +166,10 @@ func Split(runs, at []object.Run) []object.Run {
 
 // Count returns the number of transactions in runs.
 func Count(runs []object.Run) uint64 {
-	var n uint64
-	for _, run := range runs {
-		n += run.Count
-	}
-	return n
+	return lists.Sum(runs, func(run object.Run) uint64 { return run.Count })
 }
 
 // Only returns the runs that have the verdict v.
 func Only(runs []object.Run, v object.Verdict) []object.Run {
-	var out []object.Run
-	for _, run := range runs {
-		if run.Verdict == v {
-			out = append(out, run)
-		}
-	}
-	return out
+	return lists.Filter(runs, func(run object.Run) bool { return run.Verdict == v })
 }

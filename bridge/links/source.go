@@ -11,6 +11,7 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/relation"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/table"
@@ -121,10 +122,7 @@ func (c *Client) Dial(ctx context.Context, address string) (_ repo.Remote, done 
 		if err != nil {
 			return nil, nil, err // err names the host; the address may contain a password
 		}
-		if c.remotes == nil {
-			c.remotes = map[string]repo.Remote{}
-		}
-		c.remotes[address] = r
+		lists.Put(&c.remotes, address, r)
 	}
 	return c.remotes[address], func() error { return nil }, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -54,12 +55,7 @@ func (v *View) Protections() []*Protection { return v.protections }
 // ProtectionOf returns the protection of the branch with the given ID, or nil if there is none. A clone does
 // not inherit the protections of its source.
 func (v *View) ProtectionOf(branch object.Hash) *Protection {
-	for _, p := range v.protections {
-		if p.ID == branch {
-			return p
-		}
-	}
-	return nil
+	return lists.First(v.protections, func(p *Protection) bool { return p.ID == branch })
 }
 
 // brokenRule describes the rule that p breaks, or returns "" if p is valid.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/lists"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -104,10 +105,7 @@ func (r *schedule) layout(c *object.Coder) {
 
 // set returns the delegates that hold a seat in the schedule r.
 func (r *schedule) set() *Set {
-	members := make([]Delegate, len(r.seats))
-	for i, s := range r.seats {
-		members[i] = Delegate{Key: s.key, Anchor: s.anchor}
-	}
+	members := lists.Map(r.seats, func(s seat) Delegate { return Delegate{Key: s.key, Anchor: s.anchor} })
 	return NewSet(members)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/lists"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -130,10 +131,7 @@ func (b voteSet) latestQuorum(delegates []key.Public, k kind) (vote statement, f
 // honestRound returns the highest round reached by more delegates than can be faulty, and thus by at least
 // one honest delegate.
 func (b voteSet) honestRound(delegates []key.Public) uint64 {
-	rounds := make([]uint64, len(delegates))
-	for i, k := range delegates {
-		rounds[i] = b[k].highestRound()
-	}
+	rounds := lists.Map(delegates, func(k key.Public) uint64 { return b[k].highestRound() })
 	slices.Sort(rounds)
 	return rounds[consensus.Quorum(len(delegates))-1]
 }

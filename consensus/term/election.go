@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/lists"
 	"aergo/repo/key"
 )
 
@@ -113,12 +114,7 @@ func (r *Roll) elect(e *Election, present []key.Public) []key.Public {
 	}
 	chosen = r.keepDelegates(e, chosen, size, present)
 
-	answering := 0
-	for _, k := range chosen {
-		if slices.Contains(present, k) {
-			answering++
-		}
-	}
+	answering := lists.Count(chosen, func(k key.Public) bool { return slices.Contains(present, k) })
 	if answering < consensus.Quorum(len(chosen)) {
 		return r.Seated
 	}

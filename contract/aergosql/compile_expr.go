@@ -244,10 +244,7 @@ func (c *compiler) share(x syntax.Expr) {
 	skip := c.emit(instruction{op: opJump})
 	r := c.compileRoutine(x)
 	c.patch(skip)
-	if c.shared == nil {
-		c.shared = map[syntax.Expr]int32{}
-	}
-	c.shared[x] = add(&c.routines, r)
+	lists.Put(&c.shared, x, add(&c.routines, r))
 	c.free = int32(c.registers)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/table/decimal"
 )
 
@@ -169,10 +170,7 @@ func (s *accumulator) add(m *machine, a *syntax.Aggregate, argument *routine) er
 		if s.seen[key] {
 			return nil
 		}
-		if s.seen == nil {
-			s.seen = map[string]bool{}
-		}
-		s.seen[key] = true
+		lists.Put(&s.seen, key, true)
 	}
 	s.rows++
 	switch a.Name {

@@ -5,14 +5,12 @@ import (
 	"unicode/utf8"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 )
 
 // chargeText charges for scanning the texts of values.
 func (m *machine) chargeText(values ...lang.Value) error {
-	size := 0
-	for _, v := range values {
-		size += len(v.Text())
-	}
+	size := lists.Sum(values, func(v lang.Value) int { return len(v.Text()) })
 	return m.charge(size / bytesPerStep)
 }
 

@@ -105,12 +105,7 @@ func parameterNames(f *lang.Function) []string {
 
 // publicFunctions returns the functions that are not private.
 func publicFunctions(p *lang.Interface) (out []*lang.Function) {
-	for _, f := range p.Functions {
-		if !f.Private {
-			out = append(out, f)
-		}
-	}
-	return out
+	return lists.Filter(p.Functions, func(f *lang.Function) bool { return !f.Private })
 }
 
 // signature formats the name and the parameters of f for a comment.

@@ -2,7 +2,8 @@ package lang
 
 import (
 	"crypto/sha256"
-	"slices"
+
+	"aergo/internal/lists"
 )
 
 // Language compiles contracts. Whether a source compiles affects the validity of blocks; the text of the
@@ -95,11 +96,7 @@ func (i *Interface) Describe() *Interface { return i }
 
 // Function returns a function by its name, nil if there is none.
 func (i *Interface) Function(name string) *Function {
-	at := slices.IndexFunc(i.Functions, func(f *Function) bool { return f.Name == name })
-	if at < 0 {
-		return nil
-	}
-	return i.Functions[at]
+	return lists.First(i.Functions, func(f *Function) bool { return f.Name == name })
 }
 
 // Function is a function of a program.

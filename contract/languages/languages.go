@@ -11,6 +11,7 @@ import (
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 	"aergo/contract/wasm"
+	"aergo/internal/lists"
 	"aergo/repo/editions"
 )
 
@@ -75,11 +76,7 @@ func Of(edition uint64) Registry {
 
 // ByNumber returns the language of a number, and false if there is none.
 func (r Registry) ByNumber(number uint64) (Language, bool) {
-	at := slices.IndexFunc(r, func(l Language) bool { return l.Number == number })
-	if at < 0 {
-		return Language{}, false
-	}
-	return r[at], true
+	return lists.Find(r, func(l Language) bool { return l.Number == number })
 }
 
 // ForSource returns the newest language that recognizes source, and false if none does.

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -157,9 +158,7 @@ func descendParents(headers [][]byte, lineage object.Hash) (top, last *object.He
 			return nil, nil, errNoChain(lineage)
 		}
 		last = h
-		if top == nil {
-			top = h
-		}
+		top = cmp.Or(top, h)
 	}
 	return top, last, nil
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -289,10 +290,7 @@ func errUncertified(l *Link) error {
 
 // payForCertificates charges for verifying the signatures of the certificates in all.
 func payForCertificates(c *builtin.Call, all []lightclient.CertifiedHeader) error {
-	signatures := 0
-	for _, one := range all {
-		signatures += len(one.Certificate.Signed)
-	}
+	signatures := lists.Sum(all, func(one lightclient.CertifiedHeader) int { return len(one.Certificate.Signed) })
 	return c.Pay(StepsSignature * signatures)
 }
 

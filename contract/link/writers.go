@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -113,9 +114,7 @@ func (t Trust) checkDirectory(c *builtin.Call, l *Link, s *Sealers, top *object.
 			return nil, lang.Refuse("the proof does not show the Directory that block %d cites", top.Height)
 		}
 		want = h.Parent
-		if cited == nil {
-			cited = h
-		}
+		cited = cmp.Or(cited, h)
 	}
 	if !slices.ContainsFunc(s.Headers, func(raw []byte) bool { return object.Sum(raw) == t.Directory }) {
 		return nil, lang.Refuse("block %d is from before the writers of %s last changed", top.Height, l.Name)

@@ -131,10 +131,7 @@ func (l *Logic) schemaOf(c *execution.Conflict) (*table.Schema, error) {
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", c.Table, err)
 	}
-	if l.schemas == nil {
-		l.schemas = map[string]*table.Schema{}
-	}
-	l.schemas[c.Table] = schema
+	lists.Put(&l.schemas, c.Table, schema)
 	return schema, nil
 }
 

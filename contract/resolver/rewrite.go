@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"aergo/internal/lists"
 )
 
 // origin is the source of a value that a rule reads: base, ours, theirs, author, tx or cell.
@@ -288,12 +290,9 @@ func (w *rewriter) checkCommonTables() error {
 	}
 	copies := 1
 	for _, name := range w.rule.commonTables {
-		uses := 0
-		for _, t := range w.rule.body {
-			if (t.kind == tokenWord || t.kind == tokenQuoted) && strings.EqualFold(t.name(w.source), name) {
-				uses++
-			}
-		}
+		uses := lists.Count(w.rule.body, func(t token) bool {
+			return (t.kind == tokenWord || t.kind == tokenQuoted) && strings.EqualFold(t.name(w.source), name)
+		})
 		copies *= uses
 		if copies > maxCopies {
 			return errorAtOffset(w.rule.offset, "the names defined by WITH refer to each other too often")

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
@@ -116,14 +117,7 @@ func (c *Call) values(to *Contract) ([]lang.Value, error) {
 	} else if c.hasStrayFile {
 		return nil, lang.Refuse("an argument is a file that the dictionary of the chunk does not name")
 	}
-	out := make([]lang.Value, len(c.Args))
-	for i, a := range c.Args {
-		var err error
-		if out[i], err = read(a); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	return lists.TryMap(c.Args, read)
 }
 
 // stepLimit returns the step limit of a transaction: the limit that it states, capped by the repository's

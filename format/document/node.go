@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -49,10 +50,7 @@ func (n *node) member(name string) *entry {
 	if n == nil || n.kind != mapping {
 		return nil
 	}
-	if i := slices.IndexFunc(n.entries, func(e *entry) bool { return e.name == name }); i >= 0 {
-		return n.entries[i]
-	}
-	return nil
+	return lists.First(n.entries, func(e *entry) bool { return e.name == name })
 }
 
 // byName returns the members of a mapping node as a Go map by name, for callers that look up many members.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"aergo/internal/lists"
 )
 
 // Lists of column names, in the form that foldName returns. The lists for hasWord have a space at either end.
@@ -127,12 +129,9 @@ func listIdentifiers(names []string, tableName string) (all []string) {
 
 // OwnIdentifier returns the name that most likely heads the identifier of a table's own rows, or "".
 func OwnIdentifier(names []string, tableName string) string {
-	for _, name := range listIdentifiers(names, tableName) {
-		if rankName(name, tableName) <= ownNumber && !hasWord(ordinalWords, foldName(name)) {
-			return name
-		}
-	}
-	return ""
+	return lists.First(listIdentifiers(names, tableName), func(name string) bool {
+		return rankName(name, tableName) <= ownNumber && !hasWord(ordinalWords, foldName(name))
+	})
 }
 
 func hasWord(list, name string) bool { return name != "" && strings.Contains(list, " "+name+" ") }

@@ -46,12 +46,9 @@ func ByName(name string) (format.Format, error) {
 // ByFileName returns the format for a file name's suffix, or nil if the suffix is unknown.
 func ByFileName(name string) format.Format {
 	name = strings.ToLower(name)
-	for _, f := range all {
-		if slices.ContainsFunc(f.Suffixes(), func(s string) bool { return strings.HasSuffix(name, s) }) {
-			return f
-		}
-	}
-	return nil
+	return lists.First(all, func(f format.Format) bool {
+		return slices.ContainsFunc(f.Suffixes(), func(s string) bool { return strings.HasSuffix(name, s) })
+	})
 }
 
 // headBytes is the number of bytes from which a file's format is detected.

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/internal/lists"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
@@ -129,12 +130,7 @@ func findHeaderByNames(lines []line, known ...map[string]value.Type) (header *li
 	}
 	most := 0
 	for i := range lines {
-		n := 0
-		for _, cell := range lines[i].cells {
-			if all[cell] {
-				n++
-			}
-		}
+		n := lists.Count(lines[i].cells, func(cell string) bool { return all[cell] })
 		if n > most && (n > 1 || len(all) <= 3) {
 			header, most = &lines[i], n
 		}
@@ -158,12 +154,7 @@ func findHeaderByShape(lines []line) (header *line) {
 			continue
 		}
 		cut = cut[skipTitles(cut):]
-		alike := 0
-		for _, l := range cut {
-			if len(l.cells) == len(cut[0].cells) && len(l.cells) > 1 {
-				alike++
-			}
-		}
+		alike := lists.Count(cut, func(l line) bool { return len(l.cells) == len(cut[0].cells) && len(l.cells) > 1 })
 		if header == nil || cmp.Or(alike-most, cut[0].width()-header.width()) > 0 {
 			header, most = &cut[0], alike
 		}
@@ -179,12 +170,7 @@ func skipTitles(lines []line) (at int) {
 		if lines[i].width() <= width || lines[at].isHeaderOf(lines[i:]) {
 			continue
 		}
-		wider := 0
-		for _, l := range lines[at+1:] {
-			if l.width() > width {
-				wider++
-			}
-		}
+		wider := lists.Count(lines[at+1:], func(l line) bool { return l.width() > width })
 		if 2*wider > len(lines)-at-1 || lines[i].looksLikeHeader() && lines[i].width() > width+1 {
 			at = i
 		}

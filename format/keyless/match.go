@@ -166,12 +166,7 @@ func (m *matcher) similarity(old, now int) (kept, had, differ int) {
 // (see [Part]). It does so only if at least half of the old rows are unchanged, and only where a run of old
 // rows is missing and equally many similar rows stand in its place.
 func (m *matcher) pairReplaced() {
-	missing := 0
-	for _, other := range m.old.match {
-		if other < 0 {
-			missing++
-		}
-	}
+	missing := lists.Count(m.old.match, func(other int) bool { return other < 0 })
 	if 2*missing > len(m.old.match) {
 		return
 	}

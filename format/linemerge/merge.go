@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+
+	"aergo/internal/lists"
 )
 
 // Versions are two texts and their common ancestor.
@@ -73,12 +75,7 @@ func join(lines []string) []byte { return []byte(strings.Join(lines, "")) }
 
 // Conflicts returns the number of conflicts.
 func (r Result) Conflicts() (n int) {
-	for _, p := range r {
-		if p.Conflict != nil {
-			n++
-		}
-	}
-	return n
+	return lists.Count(r, func(p Part) bool { return p.Conflict != nil })
 }
 
 // Ours returns the merged text, with our side of each conflict.

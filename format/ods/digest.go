@@ -10,6 +10,7 @@ import (
 	"aergo/format/formula"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 )
 
 // digester reads and writes the parts of a spreadsheet other than the rows of its tables. It identifies
@@ -72,7 +73,7 @@ func (b *document) newDigester(tables []workbook.Placement) (*digester, error) {
 
 // tableIn returns the table on a sheet, or nil.
 func (d *digester) tableIn(sheet *xmledit.Node) *placedTable {
-	return workbook.First(d.tables, func(t *placedTable) bool { return t.sheet == sheet })
+	return lists.First(d.tables, func(t *placedTable) bool { return t.sheet == sheet })
 }
 
 // digest returns the [workbook.Form] that describes a spreadsheet whose tables' values have been removed.

@@ -47,7 +47,7 @@ func (b *document) readContents() (*contents, error) {
 
 // sheetNamed returns the named sheet, or nil if it does not exist.
 func (c *contents) sheetNamed(name string) *xmledit.Node {
-	return workbook.First(c.sheets, func(sheet *xmledit.Node) bool { return sheet.Get("name") == name })
+	return lists.First(c.sheets, func(sheet *xmledit.Node) bool { return sheet.Get("name") == name })
 }
 
 // Apply implements workbook.Book.

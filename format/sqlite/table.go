@@ -11,6 +11,7 @@ import (
 	"aergo/format"
 	"aergo/format/typed"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -222,12 +223,7 @@ func (t *table) rowIDName() string {
 	if t.alias >= 0 {
 		return sqlite3.QuoteIdentifier(t.stored[t.alias].name)
 	}
-	for _, name := range []string{"_rowid_", "rowid", "oid"} {
-		if t.find(name) < 0 {
-			return name
-		}
-	}
-	return ""
+	return lists.First([]string{"_rowid_", "rowid", "oid"}, func(name string) bool { return t.find(name) < 0 })
 }
 
 func (t *table) find(name string) int {

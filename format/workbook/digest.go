@@ -126,7 +126,7 @@ func (d *Digester) AddTable(g *Gap, p *Patch) *Extent {
 
 // TableOn returns the table on a sheet, or nil.
 func (d *Digester) TableOn(sheet string) *Extent {
-	return First(d.tables, func(t *Extent) bool { return strings.EqualFold(t.SheetName, sheet) })
+	return lists.First(d.tables, func(t *Extent) bool { return strings.EqualFold(t.SheetName, sheet) })
 }
 
 // IsHeading reports whether a cell names a column of a table.

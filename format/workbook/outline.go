@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"aergo/internal/lists"
 )
 
 // Details that are shared with other users through the repository have permanent addresses, called shared
@@ -226,7 +228,7 @@ func (x *axis) setState(l Line, text string, parse func(string) Line) {
 
 // named returns the sheet with the given name, ignoring case, or nil.
 func (m *sheetMap) named(name string) *sheetLines {
-	return First(m.sheets, func(s *sheetLines) bool { return strings.EqualFold(s.name, name) })
+	return lists.First(m.sheets, func(s *sheetLines) bool { return strings.EqualFold(s.name, name) })
 }
 
 func (m *sheetMap) idOf(name string) string {

@@ -170,14 +170,6 @@ func LastRow(all []Sheet, name string) (last int, err error) {
 	return last, err
 }
 
-// First returns the first element for which is reports true, or nil.
-func First[E any](all []*E, is func(*E) bool) *E {
-	if i := slices.IndexFunc(all, is); i >= 0 {
-		return all[i]
-	}
-	return nil
-}
-
 // List is a drop-down list that a workbook offers in some cells of a sheet.
 type List struct {
 	Areas    []formula.Ref // the cells that offer it

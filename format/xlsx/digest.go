@@ -56,7 +56,7 @@ func (b *document) newDigester(tables []workbook.Placement) *digester {
 
 // tableIn returns the table on a sheet, or nil.
 func (d *digester) tableIn(g *grid) *placedTable {
-	return workbook.First(d.tables, func(t *placedTable) bool { return t.tableGrid == g })
+	return lists.First(d.tables, func(t *placedTable) bool { return t.tableGrid == g })
 }
 
 // digest returns the [workbook.Form] that describes a workbook whose table values have already been removed.
@@ -137,7 +137,7 @@ func (d *digester) describeStyle(xf *xmledit.Node) string {
 // styleName returns the named style on which a cell's style is based, or "" for the default.
 func (d *digester) styleName(xf *xmledit.Node) string {
 	isBase := func(e *xmledit.Node) bool { return xf.Int("xfId") != 0 && e.Int("xfId") == xf.Int("xfId") }
-	return workbook.First(d.lists["cellStyle"], isBase).Get("name")
+	return lists.First(d.lists["cellStyle"], isBase).Get("name")
 }
 
 // look returns a description of the appearance of c, or "" if c has the default style.

@@ -150,10 +150,7 @@ func (b *document) styleWith(like int, code string) int {
 	if n == len(all) {
 		b.readStyles()
 	}
-	if b.addedStyles == nil {
-		b.addedStyles = map[styleVariant]int{}
-	}
-	b.addedStyles[styleVariant{like, code}] = n
+	lists.Put(&b.addedStyles, styleVariant{like, code}, n)
 	return n
 }
 

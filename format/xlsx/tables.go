@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -16,7 +16,7 @@ import (
 // is none.
 func (p *patch) nativeTable() *xmledit.Node {
 	isOwn := func(t *xmledit.Node) bool { return p.Own != nil && describeTable(t).Name == p.Own.Name }
-	return workbook.First(p.book.nativeTables(p.tableGrid.sheet), isOwn)
+	return lists.First(p.book.nativeTables(p.tableGrid.sheet), isOwn)
 }
 
 // fitTables makes the native tables end at their last row, and makes their column names match their header

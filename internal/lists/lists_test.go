@@ -37,3 +37,37 @@ func TestSetOfHasEachElementOnce(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestSearches(t *testing.T) {
+	all, isOdd, never := []int{2, 3, 4, 5}, func(n int) bool { return n%2 == 1 }, func(int) bool { return false }
+	if got := Filter(all, isOdd); !slices.Equal(got, []int{3, 5}) || Filter(all, never) != nil {
+		t.Errorf("Filter gives %v", got)
+	}
+	if got, ok := Find(all, isOdd); got != 3 || !ok || First(all, isOdd) != 3 {
+		t.Errorf("Find gives %d, %t", got, ok)
+	}
+	if got, ok := Find(all, never); got != 0 || ok {
+		t.Errorf("Find of nothing gives %d, %t", got, ok)
+	}
+	if n, sum := Count(all, isOdd), Sum(all, func(n int) int { return 10 * n }); n != 2 || sum != 140 {
+		t.Errorf("the count is %d, and the sum %d", n, sum)
+	}
+}
+
+func TestTryMapStopsAtAnError(t *testing.T) {
+	if got, err := TryMap([]string{"3", "1"}, strconv.Atoi); !slices.Equal(got, []int{3, 1}) || err != nil {
+		t.Errorf("got %v, %v", got, err)
+	}
+	if got, err := TryMap([]string{"x", "1"}, strconv.Atoi); got != nil || err == nil {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestPutMakesTheMapOnce(t *testing.T) {
+	var m map[string]int
+	Put(&m, "a", 1)
+	Put(&m, "b", 2)
+	if len(m) != 2 || m["a"] != 1 || m["b"] != 2 {
+		t.Errorf("got %v", m)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"math/big"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -232,10 +233,7 @@ func (p *planner) addStaleReference(r *reference) {
 		p.reviews[name] = &tableReview{name: name, key: string(schemaKey)}
 	}
 	review := p.reviews[name]
-	if review.references == nil {
-		review.references = map[string][]*reference{}
-	}
-	review.references[r.from] = append(review.references[r.from], r)
+	lists.Put(&review.references, r.from, append(review.references[r.from], r))
 }
 
 // firstReplacement returns the first transaction that replaces row, among the transactions that the given

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
@@ -378,10 +379,7 @@ func droppedTables(ops []operation.Op) (names map[string]bool) {
 		if op.Code != operation.Define || !slices.ContainsFunc(op.Fields, isMark) {
 			continue
 		}
-		if names == nil {
-			names = map[string]bool{}
-		}
-		names[op.Table] = true
+		lists.Put(&names, op.Table, true)
 	}
 	return names
 }

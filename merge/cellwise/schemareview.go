@@ -366,11 +366,7 @@ func (r *tableReview) findDropObjection(side int) *objection {
 	if r == nil {
 		return nil
 	}
-	at := slices.IndexFunc(r.objections, func(o *objection) bool { return o.side == side && o.part == "" })
-	if at < 0 {
-		return nil
-	}
-	return r.objections[at]
+	return lists.First(r.objections, func(o *objection) bool { return o.side == side && o.part == "" })
 }
 
 // listParents returns the IDs of the other tables that a side's schema refers to, ascending.

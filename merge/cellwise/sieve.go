@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -459,12 +460,9 @@ func (s *sieve) findPassed(tx cellmerge.Tx) *piece {
 	if s == nil {
 		return nil
 	}
-	for _, c := range s.byBatch[tx.Batch] {
-		if tx.Index >= c.first && tx.Index-c.first < c.count && c.markOf(tx).hasPassed() {
-			return c
-		}
-	}
-	return nil
+	return lists.First(s.byBatch[tx.Batch], func(c *piece) bool {
+		return tx.Index >= c.first && tx.Index-c.first < c.count && c.markOf(tx).hasPassed()
+	})
 }
 
 // demandKept notes that rows were contested from the start, which the windows had to know. s may be nil.

@@ -67,12 +67,7 @@ func (w *window) keepIf(isKept func(*touchedRow) bool) {
 
 // listPlain returns the rows that are not contested, and for which isWanted holds.
 func (w *window) listPlain(isWanted func(*touchedRow) bool) (rows []*touchedRow) {
-	for _, row := range w.sortedRows {
-		if isWanted(row) && !w.contested[row.key] {
-			rows = append(rows, row)
-		}
-	}
-	return rows
+	return lists.Filter(w.sortedRows, func(row *touchedRow) bool { return isWanted(row) && !w.contested[row.key] })
 }
 
 // siftWindow marks the transactions on one of keys.

@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/merge/cellwise"
 	"aergo/merge/lineage"
 	"aergo/repo/object"
@@ -115,10 +116,7 @@ func (f equalFinder) findFields(row string) (fields []string) {
 	var written map[string][][]byte // by field
 	for _, op := range ours {
 		if setsNumber(op) {
-			if written == nil {
-				written = map[string][][]byte{}
-			}
-			written[op.Field] = append(written[op.Field], op.Value)
+			lists.Put(&written, op.Field, append(written[op.Field], op.Value))
 		}
 	}
 	theirs := f.past.Only(f.Source(), f.Target(), row)

@@ -55,10 +55,9 @@ func (a *Absent) Groups(around ...cellmerge.Tx) ([][]cellmerge.Tx, error) {
 	for unit := range g.split(changes) {
 		g.addUnit(unit, g.findUnitLink(unit))
 	}
-	groups := make([][]cellmerge.Tx, len(g.groups))
-	for i, group := range g.groups {
-		groups[i] = lists.Map(group.members, func(m *member) cellmerge.Tx { return m.Tx })
-	}
+	groups := lists.Map(g.groups, func(group *group) []cellmerge.Tx {
+		return lists.Map(group.members, func(m *member) cellmerge.Tx { return m.Tx })
+	})
 	return groups, r.Err()
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 )
@@ -60,10 +61,7 @@ func (l *list) countEntries() int {
 
 // countRuns returns the number of runs of transactions that an order lists for l.
 func (l *list) countRuns() (n int) {
-	for _, h := range l.holds() {
-		n += len(h.Items)
-	}
-	return n
+	return lists.Sum(l.holds(), func(h object.Hold) int { return len(h.Items) })
 }
 
 func (l *list) leaderOf(tx cellmerge.Tx) cellmerge.Tx { return cmp.Or(l.entries[tx].leader, tx) }

@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/ops/access"
 	"aergo/ops/mempool"
 	"aergo/repo"
@@ -80,10 +81,7 @@ func (t *markTally) observe(ctx context.Context, r *repo.Repo, sender key.Public
 		delete(t.latest, name)
 		return
 	}
-	if t.latest == nil {
-		t.latest = map[string]foreignMark{}
-	}
-	t.latest[name] = foreignMark{block: batch.Mark.Block, seenAt: now}
+	lists.Put(&t.latest, name, foreignMark{block: batch.Mark.Block, seenAt: now})
 }
 
 // count returns the sorted names of the writers whose latest submission was signed on a block that this node

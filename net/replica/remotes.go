@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -42,10 +43,7 @@ func (r *remoteCache) open(ctx context.Context, at peer.ID, dial func(context.Co
 		_ = fresh.Close()
 		return other, nil
 	}
-	if r.known == nil {
-		r.known = map[peer.ID]*connection{}
-	}
-	r.known[at] = &connection{fresh}
+	lists.Put(&r.known, at, &connection{fresh})
 	return r.known[at], nil
 }
 

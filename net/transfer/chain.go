@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -29,12 +30,7 @@ func (g *gatherer) advance(ctx context.Context) error {
 // fetchSegment fetches the headers of the blocks in edge and of some of their ancestors, and returns the
 // missing blocks whose headers must be fetched next. It may be called again after a lost connection.
 func (g *gatherer) fetchSegment(ctx context.Context, edge []object.Hash, limit int) ([]object.Hash, error) {
-	var lacking []object.Hash
-	for _, h := range edge {
-		if !g.spool.has(h) {
-			lacking = append(lacking, h)
-		}
-	}
+	lacking := lists.Filter(edge, func(h object.Hash) bool { return !g.spool.has(h) })
 	if len(lacking) > 0 {
 		listed, err := g.ask.history(lacking, limit)
 		if err != nil {

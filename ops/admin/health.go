@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/repo/words"
 )
 
@@ -186,12 +187,9 @@ func stateOf(n NetworkInfo) Health {
 
 func noQuorumVerdict(n NetworkInfo) Health {
 	online, seats, needed := n.Presence()
-	silent := 0
-	for _, d := range n.Delegates {
-		if d.Sits && !n.Reaches(d) && NodeOf(n, d.Name).Silence != "" {
-			silent++
-		}
-	}
+	silent := lists.Count(n.Delegates, func(d NetworkDelegate) bool {
+		return d.Sits && !n.Reaches(d) && NodeOf(n, d.Name).Silence != ""
+	})
 	if online+silent >= needed {
 		return Health{
 			State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates can vote: %d of %d, and %d are needed", online, seats, needed),

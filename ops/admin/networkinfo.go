@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -191,10 +192,7 @@ func NodeOf(n NetworkInfo, name string) NetworkPeer {
 		n.Own.Name, n.Own.Connected = name, true
 		return n.Own
 	}
-	if i := slices.IndexFunc(n.Peers, func(p NetworkPeer) bool { return p.Connected && p.Name == name }); i >= 0 {
-		return n.Peers[i]
-	}
-	return NetworkPeer{}
+	return lists.First(n.Peers, func(p NetworkPeer) bool { return p.Connected && p.Name == name })
 }
 
 // ReportingNodes returns, for each identity, its connected node if that has reported, the local one first.

@@ -11,6 +11,7 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/crypt"
@@ -153,15 +154,7 @@ func (b *bundleJob) selectBranches(ctx context.Context, names []ref.Name) ([]ref
 		}
 		return all, err
 	}
-	var out []ref.Branch
-	for _, name := range names {
-		one, err := b.repo.Refs.Branch(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, one)
-	}
-	return out, nil
+	return lists.TryMap(names, func(name ref.Name) (ref.Branch, error) { return b.repo.Refs.Branch(ctx, name) })
 }
 
 // copyObjects copies the objects that are reachable from the branches, the Directory and the tags in their

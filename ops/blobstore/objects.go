@@ -12,6 +12,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -106,12 +107,9 @@ func isPublicIn(disk *store.Disk, h object.Hash) bool {
 
 // offline returns the locations of the volumes that are unavailable.
 func (s *searchedVolumes) offline() (all []string) {
-	for _, location := range s.locations {
-		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.location == location && !v.isBackingOff() }) {
-			all = append(all, location)
-		}
-	}
-	return all
+	return lists.Filter(s.locations, func(location string) bool {
+		return !slices.ContainsFunc(s.all, func(v *volume) bool { return v.location == location && !v.isBackingOff() })
+	})
 }
 
 // readWithFallback reads an object from the packs or, if they lack it, from the volumes. If reopen is set and

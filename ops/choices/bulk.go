@@ -3,6 +3,7 @@ package choices
 import (
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/resolve"
 )
@@ -12,10 +13,7 @@ const LongList = 11
 
 // Total returns the sum of some counts.
 func Total(counts []exchange.ConflictCount) (n uint64) {
-	for _, c := range counts {
-		n += c.Count
-	}
-	return n
+	return lists.Sum(counts, func(c exchange.ConflictCount) uint64 { return c.Count })
 }
 
 // DescribeBulk says the size of a choice for many conflicts, as in "discards 300 values".

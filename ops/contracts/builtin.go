@@ -6,17 +6,13 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/languages"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
 // lookupBuiltin returns the built-in contract of a name, and whether there is one.
 func lookupBuiltin(name string) (languages.Builtin, bool) {
-	for _, b := range languages.Builtins(branch.Edition) {
-		if b.Name == name {
-			return b, true
-		}
-	}
-	return languages.Builtin{}, false
+	return lists.Find(languages.Builtins(branch.Edition), func(b languages.Builtin) bool { return b.Name == name })
 }
 
 // builtinContract returns a Contract for a built-in contract. Its source is a generated list of its

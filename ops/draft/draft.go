@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -49,10 +50,7 @@ type Cell struct {
 
 // Size returns the number of edited cells, counting a row without cells as one.
 func (d *Draft) Size() (n int) {
-	for _, r := range d.Rows {
-		n += max(len(r.Cells), 1)
-	}
-	return n
+	return lists.Sum(d.Rows, func(r *Row) int { return max(len(r.Cells), 1) })
 }
 
 // SizeBytes is an upper estimate of the draft's size as transactions. Each cell and each deleted row has a
@@ -78,12 +76,7 @@ func (r *Row) IsNew() bool { return strings.HasPrefix(r.ID, NewPrefix) }
 
 // Cell returns the edit to a field, and whether there is one.
 func (r *Row) Cell(field string) (_ Cell, typed bool) {
-	for _, c := range r.Cells {
-		if c.Field == field {
-			return c, true
-		}
-	}
-	return Cell{}, false
+	return lists.Find(r.Cells, func(c Cell) bool { return c.Field == field })
 }
 
 // Unset discards the edit to a field.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -101,10 +102,7 @@ const fewWrites = 32
 // It costs as much as the smaller of the two changes, so that a long transaction can follow many short ones.
 // For that it needs isWritten to accept the state key of each row that the draft writes without changing it.
 func (d *Draft) Rebase(on Base, isWritten func(key []byte) bool) error {
-	writes := 0
-	for _, t := range d.levels {
-		writes += t.rows.count + len(t.rewrites)
-	}
+	writes := lists.Sum(d.levels, func(t *level) int { return t.rows.count + len(t.rewrites) })
 	if writes > fewWrites && d.rewriteCount <= maxRewrites {
 		if err := d.copyChanges(on, writes, isWritten); !errors.Is(err, ErrOverlap) {
 			return err

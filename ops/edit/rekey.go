@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
@@ -247,15 +248,7 @@ func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out [][]table.Spec
-	for _, canonical := range order {
-		specs, err := ch.mergeRows(groups[canonical])
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, specs)
-	}
-	return out, nil
+	return lists.TryMap(order, func(canonical string) ([]table.Spec, error) { return ch.mergeRows(groups[canonical]) })
 }
 
 // mergeRows returns the transaction that combines the rows with the given encoded keys.

@@ -122,10 +122,7 @@ func (r *Records) Listing(tx exchange.TxID) []*OpenRecord {
 // Of returns the value that tx contributes to the conflict, among the values that the table does not show. It
 // returns false if tx has no such value.
 func (o *OpenRecord) Of(tx exchange.TxID) (Option, bool) {
-	if at := slices.IndexFunc(o.Others, func(x Option) bool { return x.Tx == tx }); at >= 0 {
-		return o.Others[at], true
-	}
-	return Option{}, false
+	return lists.Find(o.Others, func(x Option) bool { return x.Tx == tx })
 }
 
 // A detail says how much of the records a reader fills in.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
@@ -98,10 +99,7 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 		case b.Name == st.Branch:
 			st.Pending, st.Acknowledged = plumbing.CountPending(ctx, chain, p), p.CountAcknowledged()
 		default:
-			if st.Others == nil {
-				st.Others = map[ref.Name]uint64{}
-			}
-			st.Others[b.Name] = plumbing.CountPending(ctx, chain, p)
+			lists.Put(&st.Others, b.Name, plumbing.CountPending(ctx, chain, p))
 		}
 	}
 	return st, nil

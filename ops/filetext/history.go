@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -170,10 +171,7 @@ func (h *History) join(ctx context.Context, b branch.Block, brought []Version) (
 			return Text{}, err
 		}
 	}
-	if h.merged == nil {
-		h.merged = map[object.Hash]Text{}
-	}
-	h.merged[b.ID] = texts[winner]
+	lists.Put(&h.merged, b.ID, texts[winner])
 	return texts[winner], nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch/runset"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/table/value"
@@ -257,12 +258,7 @@ func FindShortfalls(groups []BillGroup, fundsOf func(payer string) (uint64, erro
 func ChooseRefusals(short []Shortfall, submitted []BillItem, isLate bool) (map[object.Hash]error, error) {
 	refusals := map[object.Hash]error{}
 	for _, s := range short {
-		var own []BillItem
-		for _, it := range submitted {
-			if it.Payer == s.Payer && it.IsLate() == isLate {
-				own = append(own, it)
-			}
-		}
+		own := lists.Filter(submitted, func(it BillItem) bool { return it.Payer == s.Payer && it.IsLate() == isLate })
 		if len(own) == 0 {
 			return nil, s
 		}

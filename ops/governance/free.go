@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/execution"
@@ -156,10 +157,7 @@ func (e *Exemptions) takeRow(k []byte) (bool, error) {
 }
 
 func (e *Exemptions) countRecent(proposer string) (count int) {
-	for _, a := range e.Directory.Amendments() {
-		if a.By == proposer && a.Enacted == 0 && AddAmounts(a.Until, recentMillis) > e.TimeMillis {
-			count++
-		}
-	}
-	return count
+	return lists.Count(e.Directory.Amendments(), func(a directory.Amendment) bool {
+		return a.By == proposer && a.Enacted == 0 && AddAmounts(a.Until, recentMillis) > e.TimeMillis
+	})
 }

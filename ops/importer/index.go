@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/internal/pieces"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
@@ -130,10 +131,7 @@ func (x *Index) CutText(copied StoredText, text pieces.Text, rows change.List) (
 	common := pieces.Common(copied.Pieces, now)
 	gaps := x.findGaps(common, x.sectionsWith(rows, file, common))
 
-	skipped := 0
-	for _, g := range gaps {
-		skipped += g.To - g.From
-	}
+	skipped := lists.Sum(gaps, func(g pieces.Run) int { return g.To - g.From })
 	length := copied.Pieces[len(copied.Pieces)-1].To
 	if max(length, len(file))-skipped > length/2+16*x.Size {
 		return nil, ErrExcerpt

@@ -210,12 +210,9 @@ func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, batch branch.
 func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.AcceptedBatch) error {
 	l, b, head, earlier := at.ledger, at.branch, at.head, q.rehearsal
 	q.rehearsal, q.rehearsed, q.last = nil, 0, object.Hash{}
-	var open []*branch.AcceptedBatch
-	for _, a := range slices.Concat(q.contents.Open, more) {
-		if a.Receipt.Branch == b.ID && (head.ID != q.sealed || !q.inSealed[a.Batch.ID]) {
-			open = append(open, a)
-		}
-	}
+	open := lists.Filter(slices.Concat(q.contents.Open, more), func(a *branch.AcceptedBatch) bool {
+		return a.Receipt.Branch == b.ID && (head.ID != q.sealed || !q.inSealed[a.Batch.ID])
+	})
 	re := l.Rehearse(ctx, b.ID, head)
 	if err := re.LookUp(ctx, batchesOf(open)); err != nil {
 		return err

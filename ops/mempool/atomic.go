@@ -96,16 +96,13 @@ func sealBatches(
 	ctx context.Context, r *plumbing.Repository, batches []WholeBatch,
 	update func(context.Context, string, func(*plumbing.Change) error) error,
 ) (SubmitResult, error) {
-	decoded := make([]*branch.AcceptedBatch, len(batches))
-	for i, b := range batches {
-		var err error
-		if decoded[i], err = b.read(ctx, r); err != nil {
-			return SubmitResult{}, fmt.Errorf("submit: %w", err)
-		}
+	decoded, err := lists.TryMap(batches, func(b WholeBatch) (*branch.AcceptedBatch, error) { return b.read(ctx, r) })
+	if err != nil {
+		return SubmitResult{}, fmt.Errorf("submit: %w", err)
 	}
 
 	out := SubmitResult{Branch: batches[0].Branch, Batch: decoded[0].Batch.ID, State: SubmissionSealed}
-	err := update(ctx, "seal", func(c *plumbing.Change) error {
+	err = update(ctx, "seal", func(c *plumbing.Change) error {
 		made, err := sealWhole(ctx, c, batches, decoded)
 		out.Block, out.Height = made.Block, made.Height
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/inbox"
+	"aergo/internal/lists"
 	"aergo/repo/ref"
 	"aergo/repo/words"
 )
@@ -205,10 +206,7 @@ func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis
 
 	g.advance()
 	g.total = backlog{all: g.total.all - before.all + now.all, recent: g.total.recent - before.recent + now.recent}
-	if g.backlogs == nil {
-		g.backlogs = map[ref.Name]backlog{}
-	}
-	g.backlogs[name] = now
+	lists.Put(&g.backlogs, name, now)
 }
 
 // recordOutcomes counts the outcomes of batches, and adds their total number of transactions to the measured

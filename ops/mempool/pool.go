@@ -11,6 +11,7 @@ import (
 	"aergo/branch/inbox"
 	"aergo/consensus/directorytree"
 	"aergo/internal/cache"
+	"aergo/internal/lists"
 	"aergo/internal/wake"
 	"aergo/ops/plumbing"
 	"aergo/repo/lock"
@@ -383,10 +384,7 @@ func (p *Pool) recordOutcomes(ctx context.Context, q *queue, outcomes []inbox.Ou
 
 // CountTransactions returns the number of transactions in batches.
 func CountTransactions(batches []*branch.AcceptedBatch) (count uint64) {
-	for _, a := range batches {
-		count += a.Batch.Count
-	}
-	return count
+	return lists.Sum(batches, func(a *branch.AcceptedBatch) uint64 { return a.Batch.Count })
 }
 
 // Open returns the accepted batches that wait for a block, by branch.

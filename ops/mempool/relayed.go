@@ -180,12 +180,7 @@ func (m *RelayedBatches) drop(b *relayedBatch) {
 // belong to another repository.
 func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 	m.mu.Lock()
-	var fresh []*relayedBatch
-	for _, b := range m.order {
-		if !b.verified {
-			fresh = append(fresh, b)
-		}
-	}
+	fresh := lists.Filter(m.order, func(b *relayedBatch) bool { return !b.verified })
 	m.mu.Unlock()
 
 	bad, err := checkSeals(ctx, l, len(fresh), func(i int) *branch.AcceptedBatch { return fresh[i].AcceptedBatch })

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/inbox"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
@@ -272,12 +273,7 @@ func (b *Draft) execute(ctx context.Context, now uint64, frame Frame) (*branch.E
 func findUndeclared(ctx context.Context, l *branch.Ledger, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch) error {
 	refusals := map[object.Hash]error{}
 	for _, a := range open {
-		var own []branch.Span
-		for _, s := range spans {
-			if s.Batch.ID == a.Batch.ID {
-				own = append(own, s)
-			}
-		}
+		own := lists.Filter(spans, func(s branch.Span) bool { return s.Batch.ID == a.Batch.ID })
 		scratch, err := store.NewScratch(ctx, l.Objects)
 		if err != nil {
 			return err

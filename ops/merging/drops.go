@@ -150,13 +150,10 @@ func (d dropChecker) check(ctx context.Context) error {
 }
 
 func (d dropChecker) readTable(ctx context.Context, k []byte) (mergedTable, error) {
-	var all []openSchema
-	for _, tree := range append([]state.Tree{d.own, d.other, d.merged}, d.bases...) {
-		s, err := readOpenSchema(ctx, tree, k)
-		if err != nil {
-			return mergedTable{}, err
-		}
-		all = append(all, s)
+	trees := append([]state.Tree{d.own, d.other, d.merged}, d.bases...)
+	all, err := lists.TryMap(trees, func(tree state.Tree) (openSchema, error) { return readOpenSchema(ctx, tree, k) })
+	if err != nil {
+		return mergedTable{}, err
 	}
 	_, id, _, _ := rowkey.Split(k)
 	return mergedTable{id: id, old: all[0], other: all[1], now: all[2], bases: all[3:]}, nil
@@ -257,13 +254,10 @@ func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, 
 		if !strings.HasPrefix(k, string(prefix)) {
 			continue
 		}
-		var versions []cellmerge.Row
-		for _, tree := range append([]state.Tree{d.own, d.merged, d.other}, d.bases...) {
-			row, err := conflicts.Row(ctx, tree, k)
-			if err != nil {
-				return false, err
-			}
-			versions = append(versions, row)
+		trees := append([]state.Tree{d.own, d.merged, d.other}, d.bases...)
+		versions, err := lists.TryMap(trees, func(tree state.Tree) (cellmerge.Row, error) { return conflicts.Row(ctx, tree, k) })
+		if err != nil {
+			return false, err
 		}
 		own, merged, v := versions[0], versions[1], versions[0].Cell(field).Shown()
 		has := func(r cellmerge.Row) bool { return r.Cell(field).Has(v) }

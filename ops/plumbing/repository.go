@@ -17,6 +17,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/dtt"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/crypt"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -218,10 +219,7 @@ func (s *sharedState) sharedValue(key any, create func() any) any {
 	if first, ok := s.values[key]; ok {
 		return first
 	}
-	if s.values == nil {
-		s.values = map[any]any{}
-	}
-	s.values[key] = v
+	lists.Put(&s.values, key, v)
 	return v
 }
 

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/access"
 	"aergo/ops/admin"
 	"aergo/ops/exchange"
@@ -62,11 +63,7 @@ func (c *rightsCheck) sendBack(ctx context.Context) error {
 }
 
 func (c *rightsCheck) findLoss(seen object.Hash) (loss, bool) {
-	at := slices.IndexFunc(c.losses, func(l loss) bool { return l.Directory == seen })
-	if at < 0 {
-		return loss{}, false
-	}
-	return c.losses[at], true
+	return lists.Find(c.losses, func(l loss) bool { return l.Directory == seen })
 }
 
 // refresh compares again after a change of the remote.

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/store"
 	"aergo/table/cellmerge"
@@ -207,12 +208,7 @@ func (j *job) findAstrayAtMarks() (all []*Error, _ error) {
 			return all, j.noteGap(err)
 		}
 		for _, e := range body.Entries {
-			var untraced []object.Run
-			for _, run := range e.Runs {
-				if run.Verdict != object.VerdictApplied {
-					untraced = append(untraced, run)
-				}
-			}
+			untraced := lists.Filter(e.Runs, func(run object.Run) bool { return run.Verdict != object.VerdictApplied })
 			untraced = runset.Subtract(untraced, runset.Subtract(untraced, j.incoming[e.Batch]))
 			if len(untraced) == 0 {
 				continue

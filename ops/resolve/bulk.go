@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
@@ -68,10 +69,7 @@ type BulkDecision struct {
 
 // Count returns the number of resolved conflicts.
 func (d *BulkDecision) Count() (n uint64) {
-	for _, c := range d.Resolved {
-		n += c.Count
-	}
-	return n
+	return lists.Sum(d.Resolved, func(c exchange.ConflictCount) uint64 { return c.Count })
 }
 
 // HasOneChoice reports whether the request says what to choose, in one way.

@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/merge"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -153,12 +154,9 @@ func (s *writerSearch) searchBlock(ctx context.Context, at branch.Block) (out ex
 	}
 	for i := range body.Entries {
 		e := &body.Entries[i]
-		var applied []object.Run
-		for _, run := range e.Runs {
-			if run.Verdict.Applied() && run.Verdict != object.VerdictNoop {
-				applied = append(applied, run)
-			}
-		}
+		applied := lists.Filter(e.Runs, func(run object.Run) bool {
+			return run.Verdict.Applied() && run.Verdict != object.VerdictNoop
+		})
 		batch, err := s.ledger.Batch(ctx, e.Batch)
 		if err != nil {
 			return exchange.TxID{}, false, err

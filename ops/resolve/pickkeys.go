@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/resolver"
+	"aergo/internal/lists"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -96,8 +97,5 @@ func (o orderStep) findSharedBase(ctx context.Context, seen branch.Block) (base 
 }
 
 func countSelected(items []object.Selection) (n uint64) {
-	for _, item := range items {
-		n += item.Count
-	}
-	return n
+	return lists.Sum(items, func(item object.Selection) uint64 { return item.Count })
 }

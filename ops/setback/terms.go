@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/ops/admin"
 	"aergo/ops/exchange"
 )
@@ -119,10 +120,7 @@ func permissionOf(term string) directory.Permission {
 // ID.
 func ruleOf(d *directory.Directory, name string) *directory.Protection {
 	rules := d.Protections()
-	if at := slices.IndexFunc(rules, func(p *directory.Protection) bool { return p.Branch == name }); at >= 0 {
-		return rules[at]
-	}
-	return nil
+	return lists.First(rules, func(p *directory.Protection) bool { return p.Branch == name })
 }
 
 func describeRule(rule *directory.Protection) string {

@@ -3,6 +3,8 @@ package key
 import (
 	"crypto/sha256"
 	"sync"
+
+	"aergo/internal/lists"
 )
 
 // maxGood is the number of most recently added signatures that a signatureSet is sure to remember.
@@ -37,10 +39,7 @@ func (t *signatureSet) add(all ...signedMessage) {
 			t.young, t.old = t.old, t.young
 			clear(t.young)
 		}
-		if t.young == nil {
-			t.young = map[[sha256.Size]byte]struct{}{}
-		}
-		t.young[all[i].digest()] = struct{}{}
+		lists.Put(&t.young, all[i].digest(), struct{}{})
 	}
 }
 

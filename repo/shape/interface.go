@@ -3,9 +3,9 @@ package shape
 import (
 	"encoding/hex"
 	"encoding/json"
-	"slices"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -94,11 +94,7 @@ func OfInterface(c repo.Contract) (Interface, error) {
 // Function returns the function with the given name. It returns false if there is no such function, or if it
 // is private.
 func (i Interface) Function(name string) (Function, bool) {
-	at := slices.IndexFunc(i.Functions, func(f Function) bool { return f.Name == name })
-	if at < 0 {
-		return Function{}, false
-	}
-	return i.Functions[at], true
+	return lists.Find(i.Functions, func(f Function) bool { return f.Name == name })
 }
 
 func ofDeclaredTable(t *lang.Table) DeclaredTable {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/internal/problem"
 	"aergo/repo/object"
@@ -245,12 +246,9 @@ type Span struct{ From, To []byte }
 
 // overlaps reports whether any span may hold a key in (after, last]. A nil after means no lower bound.
 func overlaps(spans []Span, after, last []byte) bool {
-	for _, s := range spans {
-		if bytes.Compare(last, s.From) >= 0 && (after == nil || s.To == nil || bytes.Compare(after, s.To) < 0) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(spans, func(s Span) bool {
+		return bytes.Compare(last, s.From) >= 0 && (after == nil || s.To == nil || bytes.Compare(after, s.To) < 0)
+	})
 }
 
 // ChildrenWithin decodes a node, and returns its level and the hashes of the children that are needed to read

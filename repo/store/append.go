@@ -10,6 +10,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
@@ -39,10 +40,7 @@ func (g *packAppend) eachNewObject(fn func(h object.Hash, e packfile.Entry)) {
 
 // buildTable builds the index of the whole pack, once nothing more will be appended to it.
 func (g *packAppend) buildTable() {
-	count := 0
-	for _, f := range g.frames {
-		count += len(f.entries)
-	}
+	count := lists.Sum(g.frames, func(f *pendingFrame) int { return len(f.entries) })
 	if !g.fresh {
 		count += g.pack.index.Count()
 	}

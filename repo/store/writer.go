@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/store/compress"
 	"aergo/repo/store/packfile"
@@ -271,10 +272,7 @@ func (w *diskWriter) noteMiss() {
 	}
 	w.d.mu.RLock()
 	defer w.d.mu.RUnlock()
-	count := 0
-	for _, p := range w.d.packs {
-		count += p.index.Count()
-	}
+	count := lists.Sum(w.d.packs, func(p *pack) int { return p.index.Count() })
 	if w.stored != nil || w.misses*(len(w.d.packs)-1) < count {
 		return
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo/ref"
 )
@@ -311,10 +312,5 @@ func (j *jobSettings) parseSetting(setting, typed string, s *Settings) (pattern,
 }
 
 func countTrue(holds ...bool) (n int) {
-	for _, h := range holds {
-		if h {
-			n++
-		}
-	}
-	return n
+	return lists.Count(holds, func(h bool) bool { return h })
 }

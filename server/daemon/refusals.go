@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -59,10 +60,7 @@ func (d *Daemon) reportStatementRefusal(r postgres.Report) {
 
 // findDatabase returns the reading of a database's name whose repository exists, or the zero Name.
 func (d *Daemon) findDatabase(typed string) database.Name {
-	for _, name := range database.ParseName(typed) {
-		if d.repositories.Check(name.Repository) == nil {
-			return name
-		}
-	}
-	return database.Name{}
+	return lists.First(database.ParseName(typed), func(name database.Name) bool {
+		return d.repositories.Check(name.Repository) == nil
+	})
 }

@@ -269,10 +269,7 @@ func (fs *filters) add(f *filter) (id string, err error) {
 	}
 
 	id = newID()
-	if fs.all == nil {
-		fs.all = map[string]*filter{}
-	}
-	fs.all[id] = f
+	lists.Put(&fs.all, id, f)
 	return id, nil
 }
 

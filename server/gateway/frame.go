@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/choices"
 	"aergo/ops/display"
 	"aergo/ops/filetable"
@@ -51,12 +52,7 @@ type refChoice struct {
 
 // Tab returns the page's main tab that has the given title, or the zero tabLink if there is no such tab.
 func (f pageFrame) Tab(title string) tabLink {
-	for _, t := range f.Tabs {
-		if t.Title == title {
-			return t
-		}
-	}
-	return tabLink{}
+	return lists.First(f.Tabs, func(t tabLink) bool { return t.Title == title })
 }
 
 // mainTabs returns the tabs that are not in the menu, in their order.

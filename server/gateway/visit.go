@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -264,12 +265,7 @@ func quoteUntrusted(name string) string { return `"` + words.Clean(words.Cut(nam
 
 // branchNamed returns a branch that the caller may read.
 func (v *Visit) branchNamed(name ref.Name) (ref.Branch, bool) {
-	for _, b := range v.branches {
-		if b.Name == name {
-			return b, true
-		}
-	}
-	return ref.Branch{}, false
+	return lists.Find(v.branches, func(b ref.Branch) bool { return b.Name == name })
 }
 
 // maxAge returns how many seconds an immutable answer may be cached: a year for the bytes of an object, and a

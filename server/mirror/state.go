@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -58,10 +59,7 @@ type Branch struct {
 
 // Open returns how many transactions have open conflicts, on all branches.
 func (s State) Open() (n uint64) {
-	for _, b := range s.Branches {
-		n += b.Open
-	}
-	return n
+	return lists.Sum(s.Branches, func(b Branch) uint64 { return b.Open })
 }
 
 // isSameSchedule reports whether s and other describe the same scheduled task, that is, have the same

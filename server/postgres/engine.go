@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/shape"
 	"aergo/server/postgres/database"
 	"aergo/sql/pgparse"
@@ -107,10 +108,7 @@ func isExplainedChange(st *statement) bool {
 }
 
 func valuesBytes(values []pgtype.Value) (n int) {
-	for _, v := range values {
-		n += valueBytes + pgtype.Size(v)
-	}
-	return n
+	return lists.Sum(values, func(v pgtype.Value) int { return valueBytes + pgtype.Size(v) })
 }
 
 func (s *session) runTrees(

@@ -217,10 +217,9 @@ func (v *Server) rowLocksFor(repository string, caller *session) plumbing.RowLoc
 		if caller != nil {
 			owner = locks.Owner(caller.id)
 		}
-		all := make([]locks.Request, len(keys))
-		for i, key := range keys {
-			all[i] = locks.Request{Name: lockNameIn(scope, rowLock, string(key)), Mode: locks.Commit, Queues: caller == nil}
-		}
+		all := lists.Map(keys, func(key []byte) locks.Request {
+			return locks.Request{Name: lockNameIn(scope, rowLock, string(key)), Mode: locks.Commit, Queues: caller == nil}
+		})
 		if err := v.locks.AcquireAll(ctx, owner, all); err != nil {
 			return nil, err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"aergo/bridge/links"
 	"aergo/bridge/relay"
+	"aergo/internal/lists"
 	"aergo/internal/wake"
 	"aergo/net/monitor"
 	"aergo/repo"
@@ -33,10 +34,7 @@ type healthCache struct {
 func (b *healthCache) set(repository string, all []linkHealth) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.byRepository == nil {
-		b.byRepository = map[string][]linkHealth{}
-	}
-	b.byRepository[repository] = all
+	lists.Put(&b.byRepository, repository, all)
 }
 
 // watchHealth diagnoses the links of a repository from time to time, and whenever a task of loop, which

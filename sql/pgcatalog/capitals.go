@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
@@ -55,10 +56,7 @@ func (d *Database) findIgnoringCase(name string) *relation {
 	if r := d.byStoredName[name]; r != nil {
 		return r
 	}
-	if at := slices.IndexFunc(d.tables, func(r *relation) bool { return strings.EqualFold(r.stored, name) }); at >= 0 {
-		return d.tables[at]
-	}
-	return nil
+	return lists.First(d.tables, func(r *relation) bool { return strings.EqualFold(r.stored, name) })
 }
 
 // respell rewrites the names in a relation's check or query so that Postgres would resolve them correctly.

@@ -185,12 +185,7 @@ func (d *Database) classRow(r *relation) row {
 		out["relam"] = methodOID(r.index.Method)
 	}
 
-	checks := 0
-	for _, c := range r.constraints {
-		if c.Kind == pgschema.Check {
-			checks++
-		}
-	}
+	checks := lists.Count(r.constraints, func(c *constraint) bool { return c.Kind == pgschema.Check })
 	out["relchecks"], out["relhastriggers"] = checks, r.isLinked // psql looks for references only where there are triggers
 	return out
 }

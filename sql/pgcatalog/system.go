@@ -89,10 +89,7 @@ func (c *Catalog) systemRelation(schema, name string) *relation {
 		return nil
 	}
 	all := c.systemRelations()
-	if at := slices.IndexFunc(all, func(r *relation) bool { return r.schema.name == schema && r.name == name }); at >= 0 {
-		return all[at]
-	}
-	return nil
+	return lists.First(all, func(r *relation) bool { return r.schema.name == schema && r.name == name })
 }
 
 // row is a row of a catalog table, keyed by column name. Missing columns are NULL if they are nullable, and

@@ -49,10 +49,7 @@ func (e *tableEdit) save() {
 
 // note sets a named note in the table's schema, or removes the note if text is empty.
 func (e *tableEdit) note(name, text string) {
-	if e.req.Notes == nil {
-		e.req.Notes = map[string]string{}
-	}
-	e.req.Notes[name] = text
+	lists.Put(&e.req.Notes, name, text)
 }
 
 func (e *tableEdit) columnNote(topic string, c *pgschema.Column, text string) {

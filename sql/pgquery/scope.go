@@ -70,12 +70,7 @@ func (n names) join(more names) names {
 }
 
 func (n names) table(name string) *rangeVar {
-	for _, t := range n.tables {
-		if t.name == name {
-			return t
-		}
-	}
-	return nil
+	return lists.First(n.tables, func(t *rangeVar) bool { return t.name == name })
 }
 
 // rangeOver returns the table name and the column names that a table adds to a query's scope. The columns

@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/columnar"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -225,12 +226,7 @@ func (t *Table) SoftKeyText() string { return Encode(t.IDs(t.Key)) }
 
 // Constraint returns the named constraint or unique index, or nil.
 func (t *Table) Constraint(name string) *Constraint {
-	for _, c := range t.Constraints {
-		if c.Name == name {
-			return c
-		}
-	}
-	return nil
+	return lists.First(t.Constraints, func(c *Constraint) bool { return c.Name == name })
 }
 
 // Arbiters returns the unique constraints that an ON CONFLICT clause selects: the constraints on exactly the

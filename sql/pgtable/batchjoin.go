@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/columnar"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -63,10 +64,7 @@ func (p *Plan) RunEncoded(params []pgtype.Value, fn func(cells [][]byte) error) 
 const maxRowBytes = 80 << 20
 
 func checkRowSize(row []pgtype.Value) error {
-	size := 0
-	for _, v := range row {
-		size += pgtype.Size(v)
-	}
+	size := lists.Sum(row, pgtype.Size)
 	if size > maxRowBytes {
 		return pgparse.Errorf(pgparse.CodeLimit, "a row of the result has more than %d MiB", maxRowBytes>>20)
 	}

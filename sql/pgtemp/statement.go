@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtable"
@@ -51,10 +52,7 @@ func (s *Statement) After() Tables {
 }
 
 func (s *Statement) set(name string, t *tempTable) {
-	if s.changed == nil {
-		s.changed = map[string]*tempTable{}
-	}
-	s.changed[name] = t
+	lists.Put(&s.changed, name, t)
 }
 
 // edit returns the statement's own copy of an existing table.

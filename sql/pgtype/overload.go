@@ -258,10 +258,5 @@ func (c *Call) resolvePolymorphic() (call *Call, err error) {
 // FindWithArgNames returns the built-in function of a name that takes named arguments, or nil if there is
 // none.
 func FindWithArgNames(name string) *Function {
-	for _, f := range builtins()[name] {
-		if f.ArgNames != nil {
-			return f
-		}
-	}
-	return nil
+	return lists.First(builtins()[name], func(f *Function) bool { return f.ArgNames != nil })
 }

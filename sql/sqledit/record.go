@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/repo/store"
 	"aergo/sql/pgparse"
@@ -123,12 +124,7 @@ func (f Footprint) role() migration.Role {
 
 // listData returns the tables that do not list versions.
 func listData(tables []string) (data []string) {
-	for _, name := range tables {
-		if !migration.RecordsVersions(name) {
-			data = append(data, name)
-		}
-	}
-	return data
+	return lists.Filter(tables, func(name string) bool { return !migration.RecordsVersions(name) })
 }
 
 // FindSeed returns the seed of a generator if anything has been taken from it, and otherwise nil.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state"
@@ -97,10 +98,7 @@ func (w *Workspace) HiddenKeys(ctx context.Context, id string) (*HiddenKeys, err
 
 	old := &replacedRows{schema: schema, prefix: rowkey.TablePrefix(id), cursor: tree.Cursor(w.tx.ctx)}
 	old.hasMore = old.cursor.Seek(old.prefix)
-	if w.tx.replaced == nil {
-		w.tx.replaced = map[string]*replacedRows{}
-	}
-	w.tx.replaced[id] = old
+	lists.Put(&w.tx.replaced, id, old)
 	return &HiddenKeys{workspace: w, old: old}, err
 }
 

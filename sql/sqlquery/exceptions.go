@@ -9,6 +9,7 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
+	"aergo/internal/lists"
 	"aergo/sql/dialect"
 	"aergo/table"
 	"aergo/table/decimal"
@@ -36,12 +37,9 @@ type exceptionColumn struct {
 
 // exceptionColumnOf returns the record of a column's exceptions, or nil if none has been found.
 func (s *Session) exceptionColumnOf(tableName, name string) *exceptionColumn {
-	for _, o := range s.exceptionColumns {
-		if o.table == tableName && o.column.Name == name {
-			return o
-		}
-	}
-	return nil
+	return lists.First(s.exceptionColumns, func(o *exceptionColumn) bool {
+		return o.table == tableName && o.column.Name == name
+	})
 }
 
 // setExceptionResult passes a cell that does not fit its column's type to SQLite. If this is the first such

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
@@ -65,10 +66,7 @@ func (r *RowResult) SetCell(field string, cell Cell) {
 // putCell stores a cell in r.Cells and r.Open.
 func (r *RowResult) putCell(field string, cell Cell) {
 	r.Cells[field] = cell
-	if r.Open == nil {
-		r.Open = map[string]Cell{}
-	}
-	r.Open[field] = cell
+	lists.Put(&r.Open, field, cell)
 	if !cell.IsOpen() {
 		delete(r.Open, field)
 	}
@@ -82,10 +80,7 @@ func (r *RowResult) putCell(field string, cell Cell) {
 // cell.
 func (r *RowResult) Dispute(field string, sides [2]Alternative) {
 	r.SetCell(field, r.MergedCell(field).With(sides[0]).With(sides[1]).Showing(sides[0].Value))
-	if r.disputed == nil {
-		r.disputed = map[string][2]Alternative{}
-	}
-	r.disputed[field] = sides
+	lists.Put(&r.disputed, field, sides)
 }
 
 // FillListedRivals applies to a row with rivals: rows that were created independently under the same key. It

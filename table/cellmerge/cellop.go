@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/table/execution"
 	"aergo/table/fieldeffect"
@@ -152,13 +153,7 @@ func (c Cell) withAdditions(ops []*CellOp) Cell {
 
 // filterOps returns the ops for which keep is true, or nil if there are none.
 func filterOps(ops []*CellOp, keep func(*CellOp) bool) []*CellOp {
-	var out []*CellOp
-	for _, a := range ops {
-		if keep(a) {
-			out = append(out, a)
-		}
-	}
-	return out
+	return lists.Filter(ops, keep)
 }
 
 // repacksList reports whether the op only stores a long list in a different form, with the same elements. The

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/table/execution"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -42,10 +43,7 @@ func OpenAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell {
 		}
 		cell = cell.withEffects(added[field])
 		if cell.IsOpen() {
-			if stillOpen == nil {
-				stillOpen = map[string]Cell{}
-			}
-			stillOpen[field] = cell
+			lists.Put(&stillOpen, field, cell)
 		}
 	}
 	return stillOpen

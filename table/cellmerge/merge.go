@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/table/value"
 )
@@ -304,10 +305,7 @@ func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
 		ops = filterOps(ops, func(a *CellOp) bool { return !r.void[a.Tx] })
 	}
 	l := newOpList(ops)
-	if r.lists == nil {
-		r.lists = map[[2]Block]*opList{}
-	}
-	r.lists[[2]Block{in, notIn}] = l
+	lists.Put(&r.lists, [2]Block{in, notIn}, l)
 	return l
 }
 
@@ -344,10 +342,7 @@ func (r *rowMerge) run() *RowResult {
 		}
 		out.Cells[field] = cell
 		if cell.IsOpen() {
-			if out.Open == nil {
-				out.Open = map[string]Cell{}
-			}
-			out.Open[field] = cell
+			lists.Put(&out.Open, field, cell)
 		}
 		return cell
 	}

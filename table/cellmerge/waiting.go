@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/table/value"
 )
@@ -141,10 +142,7 @@ func (m *Merge) Invalidate(rows []string) {
 // if no conflict keeps t or another transaction on t's rows from being applied, and trial finds that t breaks
 // no rule.
 func (m *Merge) retry(t IncomingTx, byRow map[string][]IncomingTx, sums map[string]*runningSum, trial Trial) bool {
-	before := make([]*RowResult, len(t.Rows))
-	for i, row := range t.Rows {
-		before[i] = m.Row(row)
-	}
+	before := lists.Map(t.Rows, m.Row)
 	m.SetExcluded(t.Tx, t.Rows, false)
 
 	isSummed := map[string]bool{}

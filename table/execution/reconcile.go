@@ -1,5 +1,7 @@
 package execution
 
+import "aergo/internal/lists"
+
 // RowVersions holds the versions of a row that a merge of edition 1 compares. A nil row is absent.
 type RowVersions struct {
 	// Base is the row in the common state: the merge base from which both sides derive.
@@ -18,10 +20,7 @@ type RowVersions struct {
 func (c *RowVersions) Join(row []byte, clashes []string) {
 	c.Base = row
 	for _, field := range clashes {
-		if c.Apart == nil {
-			c.Apart = map[string]CellBase{}
-		}
-		c.Apart[field] = CellBase{Clashed: true}
+		lists.Put(&c.Apart, field, CellBase{Clashed: true})
 	}
 	for field, at := range c.Apart {
 		at.Base = row

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/value"
@@ -185,16 +186,10 @@ func NewDictWithRules(names []string, rules Rules) *Dict {
 	for i, name := range names {
 		e := &d.entries[i]
 		if ref, ok := object.ParseBlobName(name); ok && rules.Long {
-			if d.long == nil {
-				d.long = map[object.BlobRef]bool{}
-			}
-			d.long[ref] = true
+			lists.Put(&d.long, ref, true)
 		}
 		if ref, ok := object.ParseFileName(name); ok && rules.Long {
-			if d.files == nil {
-				d.files = map[object.FileRef]bool{}
-			}
-			d.files[ref] = true
+			lists.Put(&d.files, ref, true)
 		}
 		e.name = name
 		e.tableErr = key.CheckTable(name)

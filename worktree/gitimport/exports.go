@@ -382,10 +382,7 @@ func (r *roundTrip) takeBackCount(row repo.Difference, f repo.FieldDifference) [
 func tupleOf(d repo.Difference) string { return string(key.Append(nil, d.Key...)) }
 
 func fieldOf(d repo.Difference, name string) repo.FieldDifference {
-	if at := slices.IndexFunc(d.Fields, func(f repo.FieldDifference) bool { return f.Name == name }); at >= 0 {
-		return d.Fields[at]
-	}
-	return repo.FieldDifference{}
+	return lists.First(d.Fields, func(f repo.FieldDifference) bool { return f.Name == name })
 }
 
 // cellsOf returns the cells of a new row as a file has them, where they have no types.

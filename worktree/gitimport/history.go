@@ -10,6 +10,7 @@ import (
 
 	"aergo/internal/gitcmd"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 )
 
 // commit is a git commit.
@@ -171,10 +172,7 @@ func (s *source) loadChanges(commits []*commit, isRelevant func(path string) boo
 		}
 		path, rest, _ = strings.Cut(rest, "\x00")
 		if isRelevant(path) {
-			if current.changes == nil {
-				current.changes = map[string]change{}
-			}
-			current.changes[strings.Clone(path)] = change{blobOf(f[0], f[2]), blobOf(f[1], f[3])}
+			lists.Put(&current.changes, strings.Clone(path), change{blobOf(f[0], f[2]), blobOf(f[1], f[3])})
 		}
 	}
 	if len(diffs) > 0 {

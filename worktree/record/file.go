@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/ops/importer/copies"
@@ -177,10 +178,7 @@ func (w *File) AddAlias(old, now string) {
 	if old == "" || now == "" || old == now {
 		return
 	}
-	if w.Aliases == nil {
-		w.Aliases = map[string]string{}
-	}
-	w.Aliases[now] = w.FirstVersion(old)
+	lists.Put(&w.Aliases, now, w.FirstVersion(old))
 }
 
 // FirstVersion returns the earliest version of a workbook in which the table has the same rows as in the

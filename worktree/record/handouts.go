@@ -3,6 +3,7 @@ package record
 import (
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/ops/importer/copies"
 )
@@ -27,10 +28,7 @@ func (r *State) AddHandout(tableName string, h Handout) {
 			all[0] = old
 		}
 	}
-	if r.Handouts == nil {
-		r.Handouts = map[string][]Handout{}
-	}
-	r.Handouts[tableName] = all[:min(len(all), maxHandouts)]
+	lists.Put(&r.Handouts, tableName, all[:min(len(all), maxHandouts)])
 }
 
 // HandoutsFor returns the handouts of a table, for an import of the file at an absolute path.

@@ -115,10 +115,7 @@ func (r *Record) Respell(name string) string {
 
 // SetClaim replaces the claim on a file.
 func (r *Record) SetClaim(name string, c Claim) {
-	if r.Claims == nil {
-		r.Claims = map[string]Claim{}
-	}
-	r.Claims[name] = c
+	lists.Put(&r.Claims, name, c)
 }
 
 // AllFiles returns the records of the files with rows and of the plain files.

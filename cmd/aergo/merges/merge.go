@@ -282,13 +282,9 @@ func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusi
 			}
 		}
 	}
-	var rest []repo.Exclusion
-	for _, x := range list {
-		if !x.Reason.Conflict() && x.Reason != object.ReasonDependent && (!isShown[x.Transaction] || isRevoked(x)) {
-			rest = append(rest, x)
-		}
-	}
-	return rest
+	return lists.Filter(list, func(x repo.Exclusion) bool {
+		return !x.Reason.Conflict() && x.Reason != object.ReasonDependent && (!isShown[x.Transaction] || isRevoked(x))
+	})
 }
 
 // printDecidedAndOpen prints the end of a merge's report: the values that were discarded or reverted, and the

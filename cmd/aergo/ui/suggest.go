@@ -3,6 +3,7 @@ package ui
 import (
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/internal/spelling"
 )
 
@@ -31,10 +32,7 @@ func Suggest(word string, candidates []string) (string, bool) {
 	if best != "" {
 		return best, true
 	}
-	for _, c := range candidates {
-		if len(w) >= 2 && c != word && strings.HasPrefix(strings.ToLower(c), string(w)) {
-			return c, true
-		}
-	}
-	return "", false
+	return lists.Find(candidates, func(c string) bool {
+		return len(w) >= 2 && c != word && strings.HasPrefix(strings.ToLower(c), string(w))
+	})
 }

@@ -31,11 +31,7 @@ type Function struct {
 
 // Function returns a function by its name, nil if there is none.
 func (p *Program) Function(name string) *Function {
-	at := slices.IndexFunc(p.Functions, func(f *Function) bool { return f.Head.Name == name })
-	if at < 0 {
-		return nil
-	}
-	return p.Functions[at]
+	return lists.First(p.Functions, func(f *Function) bool { return f.Head.Name == name })
 }
 
 // IsProgram reports whether source looks like a program: it begins with CREATE or INCLUDE.

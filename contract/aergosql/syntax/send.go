@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 )
 
 // Built-in contracts that the language knows.
@@ -116,12 +117,7 @@ func (p *parser) parseInvocation() (c *Call, err error) {
 
 // expectOneOf consumes and returns the current token if it is one of words.
 func (p *parser) expectOneOf(words ...string) (string, bool) {
-	for _, w := range words {
-		if p.accept(w) {
-			return w, true
-		}
-	}
-	return "", false
+	return lists.Find(words, func(w string) bool { return p.accept(w) })
 }
 
 func textOf(s string) Expr { return &Literal{Value: lang.OfText(s)} }

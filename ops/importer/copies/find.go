@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/importer/change"
 )
 
@@ -192,12 +193,7 @@ func (f File) examine(c, newer *Candidate) (*witness, error) {
 	if f.KeepsRows || !c.IsOwn { // two people often delete the same row, and a list lacks many
 		shown = slices.DeleteFunc(shown, func(changed format.Change) bool { return changed.Removed })
 	}
-	telling := 0
-	for _, changed := range shown {
-		if f.changesMoreThanCounters(changed) {
-			telling++
-		}
-	}
+	telling := lists.Count(shown, f.changesMoreThanCounters)
 	isOnlyCounts := telling == 0
 	switch {
 	case len(shown) == 0:

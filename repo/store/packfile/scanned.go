@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -52,10 +53,7 @@ func (s *LazyIndex) Whole() MapIndex {
 	if all := s.all.Load(); all != nil {
 		return *all
 	}
-	count := 0
-	for _, d := range s.frames {
-		count += d.Len()
-	}
+	count := lists.Sum(s.frames, func(d Directory) int { return d.Len() })
 	all := make(MapIndex, count)
 	for number, d := range s.frames {
 		all.add(number, d)

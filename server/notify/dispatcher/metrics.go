@@ -3,6 +3,7 @@ package dispatcher
 import (
 	"sync"
 
+	"aergo/internal/lists"
 	"aergo/net/monitor"
 	"aergo/server/notify/outbox"
 )
@@ -46,10 +47,7 @@ func (m *metrics) setQueued(state *outbox.State) {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.waiting == nil {
-		m.waiting = map[string]map[string]int{}
-	}
-	m.waiting[state.Repository] = now
+	lists.Put(&m.waiting, state.Repository, now)
 }
 
 // Measure implements service.Measured. It reports every series even when it is zero, so that an alerting rule
