@@ -57,6 +57,7 @@ type heightWatch struct {
 type heightReport struct {
 	question uint64 // the number of the question that it answers; 0 if there is no answer yet
 	height   uint64
+	isTooOld bool // see errTooOld; question is 0 then
 
 	openSince time.Time // when the unanswered question was asked; zero if there is none
 	closedAt  time.Time // when the last question ended
@@ -204,10 +205,13 @@ func (n *Node) askHeight(id peer.ID) {
 		defer w.mu.Unlock()
 		answer.question = question
 		switch {
-		case errors.Is(err, gossip.ErrRefused): // it has restarted, so its earlier answers no longer count
-			answer = heightReport{}
+		case errors.Is(err, errTooOld):
+			answer = heightReport{isTooOld: true}
 		case err != nil:
 			answer = r
+		}
+		if answer.isTooOld && !r.isTooOld {
+			n.log.Error("a delegate's node "+errTooOld.Error()+"; it confirms no change until it is upgraded", "peer", string(id))
 		}
 		answer.openSince, answer.closedAt, answer.hasFailed = time.Time{}, time.Now(), err != nil
 		w.byPeer[id] = answer
@@ -216,6 +220,9 @@ func (n *Node) askHeight(id peer.ID) {
 
 func (n *Node) fetchHeight(ctx context.Context, id peer.ID) (heightReport, error) {
 	data, err := n.opts.Peers.Ask(ctx, id, (&request{kind: reqFinal}).encode())
+	if errors.Is(err, gossip.ErrRefused) {
+		return heightReport{}, n.explainRefusal(ctx, id, err)
+	}
 	if err != nil {
 		return heightReport{}, err
 	}

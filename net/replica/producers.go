@@ -18,8 +18,8 @@ type Producer struct {
 const tripsPerHandOver = 3
 
 // Producers returns the delegates, those first whose turn a change would reach soonest. Where blocks wait for
-// no slot, that is this node's. It leaves out those that have not reported a final height, or have refused to
-// since. The error is ErrStopped or that of ctx.
+// no slot, that is this node's. It leaves out those that have never reported a final height, which may be too
+// old (errTooOld). The error is ErrStopped or that of ctx.
 func (n *Node) Producers(ctx context.Context) ([]Producer, error) {
 	if err := n.awaitReady(ctx); err != nil {
 		return nil, err

@@ -85,7 +85,8 @@ type member struct {
 	taskTime   time.Duration // average time that the worker needs for a task, such as executing a block
 	clockError atomic.Int64  // offset of the machine's clock, as a time.Duration
 
-	lacksReqFinal atomic.Bool // the node refuses to report its final height
+	lacksReqFinal atomic.Bool // the node answers as one of release 0.6 does
+	isStarting    atomic.Bool // the node refuses all requests
 }
 
 const (
@@ -367,7 +368,7 @@ func (m *member) Ask(ctx context.Context, to peer.ID, request []byte) ([]byte, e
 	if node == nil {
 		return nil, errors.New("it does not answer")
 	}
-	if q, err := readRequest(request); err == nil && q.kind == reqFinal && other.lacksReqFinal.Load() {
+	if q, err := readRequest(request); err == nil && (other.isStarting.Load() || q.kind == reqFinal && other.lacksReqFinal.Load()) {
 		return nil, gossip.ErrRefused
 	}
 	return node.Answer(ctx, m.id, request)

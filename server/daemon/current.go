@@ -49,7 +49,13 @@ func (n *networkSet) findDoubt(name string) string {
 	if why := watcher.WhyBehind(); why != "" {
 		return why
 	}
-	if m := n.lookup(name); m == nil || !m.node.IsConfirmed() {
+	m := n.lookup(name)
+	if m != nil {
+		if err := m.node.CheckVersions(); err != nil {
+			return "this node may be behind: " + err.Error()
+		}
+	}
+	if m == nil || !m.node.IsConfirmed() {
 		return "this node may be behind: it has not caught up with the delegates since it started"
 	}
 	if watcher.IsCutOff() {
