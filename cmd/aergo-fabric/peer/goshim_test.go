@@ -4,7 +4,7 @@ package peer_test
 
 import "testing"
 
-// This test needs the program of testdata/goshim in PATH; see make interop SUITE=fabric-go.
+// This test needs the program of internal/test/testdata/goshim in PATH; see make interop SUITE=fabric-go.
 
 var shimProgram = program{"goshim"}
 

@@ -1,4 +1,4 @@
-// Command goshim is the test chaincode of chaincode_test.go, on Fabric's shim for Go: goshim NAME ADDRESS
+// Command goshim is the test chaincode of cmd/aergo-fabric/peer, on Fabric's shim for Go: goshim NAME ADDRESS
 package main
 
 import (
