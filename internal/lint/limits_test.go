@@ -29,7 +29,7 @@ const (
 	errorsOrElse = 1631
 
 	// Say why nothing happens.
-	silentCases = 343
+	silentCases = 342
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.
