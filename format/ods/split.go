@@ -41,8 +41,8 @@ func (Kind) SplitRows(file []byte, _ workbook.SplitBook) (split workbook.SplitBo
 		t, number = end, number+repeats(&xmledit.Node{Raw: text[t.From:t.To]}, rowsRepeated)
 	}
 
-	split.Without = func(rows []map[int]int) ([]byte, error) {
-		omitted := slices.DeleteFunc(slices.Clone(places), func(p place) bool { return rows[p.sheet][p.row] == 0 })
+	split.Without = func(rows []workbook.Numbers) ([]byte, error) {
+		omitted := slices.DeleteFunc(slices.Clone(places), func(p place) bool { return rows[p.sheet].Of(p.row) == 0 })
 		var out []byte
 		done, run := 0, 0
 		for i, p := range omitted {

@@ -51,6 +51,13 @@ func align(before, after []tokens) *alignment {
 	for _, line := range slices.Concat(before, after) {
 		slices.Sort(line)
 	}
+	if slices.EqualFunc(before, after, slices.Equal) { // the usual case, in which the steps below only cost time
+		for i := range before {
+			x.pair(i, i)
+		}
+		x.moved = make([]bool, len(after))
+		return x
+	}
 	x.pairUnique(func(line tokens) []string { return []string{strings.Join(line, "\x00")} })
 	x.pairUnique(func(line tokens) []string { return line })
 	x.findMoved()

@@ -15,8 +15,8 @@ type SplitBook struct {
 	Sheets [][]RawRow
 	Styles []byte   // the XML to which the formats of its cells refer
 	Texts  [][]byte // likewise, their shared strings
-	// Without returns the workbook without the rows in each sheet's map. The others keep their numbers.
-	Without func(omitted []map[int]int) ([]byte, error)
+	// Without returns the workbook without the rows that have a number, by sheet. The others stay in place.
+	Without func(omitted []Numbers) ([]byte, error)
 }
 
 // RawRow describes the XML of a row by what stays the same when it moves; see [CountFromRow].
@@ -61,7 +61,7 @@ func CountFromRow(all, text []byte, open string, end byte, row int) (_ []byte, f
 type Excerpts struct {
 	Files         [][]byte
 	HasSameStyles bool
-	omitted       [][]map[int]int // by version and sheet, from a row's number to that in the first version
+	omitted       [][]Numbers // by version and sheet, from a row's number to that in the first version
 }
 
 // CutCommonRows returns excerpts of the files, or nil unless most rows can be omitted. keys has the key
@@ -71,7 +71,7 @@ func (f Format) CutCommonRows(files [][]byte, keys map[string][]string) *Excerpt
 	if err != nil {
 		return nil
 	}
-	x := &Excerpts{HasSameStyles: true, omitted: make([][]map[int]int, len(files))}
+	x := &Excerpts{HasSameStyles: true, omitted: make([][]Numbers, len(files))}
 	books := make([]SplitBook, len(files))
 	for v, file := range files {
 		if books[v], err = f.SplitRows(file, books[0]); err != nil || len(books[v].Sheets) != len(first.Sheets()) {
@@ -84,7 +84,8 @@ func (f Format) CutCommonRows(files [][]byte, keys map[string][]string) *Excerpt
 	for i, sheet := range first.Sheets() {
 		versions := lists.Map(books, func(b SplitBook) []RawRow { return b.Sheets[i] })
 		for v, inner := range findInnerRows(versions, findKeyRow(sheet, keys[sheet.Name])) {
-			x.omitted[v], rows, omitted = append(x.omitted[v], inner), rows+len(versions[v]), omitted+len(inner)
+			x.omitted[v], rows = append(x.omitted[v], inner), rows+len(versions[v])
+			omitted += lists.Count(inner, func(n int) bool { return n > 0 })
 		}
 	}
 	if 2*omitted <= rows {
@@ -111,9 +112,9 @@ func findKeyRow(s Sheet, key []string) (row int) {
 }
 
 // findInnerRows returns the rows to omit from each version of a sheet, below its header.
-func findInnerRows(versions [][]RawRow, header int) []map[int]int {
+func findInnerRows(versions [][]RawRow, header int) []Numbers {
 	base, start := versions[0], 0
-	inner := lists.Map(versions, func([]RawRow) map[int]int { return make(map[int]int, len(base)) })
+	inner := make([]Numbers, len(versions))
 	matches := lists.Map(versions, func(rows []RawRow) []int { return matchRows(base, rows) })
 	for j := 1; j < len(base); j++ {
 		isApart := func(numbers []int) bool { return numbers[j-1] == 0 || numbers[j] != numbers[j-1]+1 }
@@ -122,7 +123,8 @@ func findInnerRows(versions [][]RawRow, header int) []map[int]int {
 			start = j
 		}
 		for v := 0; v < len(versions) && j-start >= 4; v++ {
-			inner[v][matches[v][j-2]] = base[j-2].Number
+			row := matches[v][j-2] // these ascend
+			inner[v] = append(append(inner[v], make(Numbers, max(row-len(inner[v]), 0))...), base[j-2].Number)
 		}
 	}
 	return inner
@@ -134,7 +136,7 @@ func matchRows(base, rows []RawRow) []int {
 	numbers, next := make([]int, len(base)), 0
 	for j := range base {
 		for i := max(next, j-reach); i < min(len(rows), j+reach) && numbers[j] == 0; i++ {
-			if rows[i].Sum == base[j].Sum {
+			if rows[i].Sum == base[j].Sum && rows[i].Number < 2*len(rows)+reach { // a sparse sheet must not make Numbers long
 				numbers[j], next = rows[i].Number, i+1
 			}
 		}

@@ -2,7 +2,6 @@ package workbook
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -183,13 +182,13 @@ func (g *merger) isInSide(sheet string, row int) bool {
 func (g *merger) forgetPatchedRows(s mergeSide) {
 	for _, sheet := range s.toMerged {
 		l := &sheet.rows
-		for now, old := range l.from {
-			if inBase, _ := s.fromBase.back(Address{Sheet: sheet.old, Row: old}); inBase.Row == 0 && g.isInSide(sheet.name, now) {
-				delete(l.from, now)
-				l.isWhole = false
+		for _, now := range l.now {
+			if inBase, _ := s.fromBase.back(Address{Sheet: sheet.old, Row: l.from[now]}); inBase.Row == 0 && g.isInSide(sheet.name, now) {
+				l.from[now], l.isWhole = 0, false
 			}
 		}
-		l.old, l.now = slices.Sorted(maps.Values(l.from)), slices.Sorted(maps.Keys(l.from))
+		l.now = lists.Filter(l.now, func(now int) bool { return l.from[now] > 0 })
+		l.old = slices.Sorted(slices.Values(lists.Map(l.now, l.from.Of)))
 	}
 }
 

@@ -42,7 +42,7 @@ func (f Format) mergeExcerpts(merged []byte, m Merge) (changes Changes, conflict
 	changes, conflicts = g.merge()
 	isAboveGap := func(a Address) bool {
 		sheet := slices.Index(g.merged.Sheets, a.Sheet)
-		return sheet >= 0 && x.omitted[last][sheet][a.Row+1] > 0
+		return sheet >= 0 && x.omitted[last][sheet].Of(a.Row+1) > 0
 	}
 	return changes, conflicts, ok && !slices.ContainsFunc(slices.Concat(changes.Addresses(), conflicts, m.Edited), isAboveGap)
 }
@@ -54,7 +54,7 @@ func (x *Excerpts) arePaired(sheets []string, p pairing, from, to int) bool {
 		s := p[strings.ToLower(name)]
 		hasSameColumns := s.columns.isWhole && s.columns.keepsAll()
 		for row, inBase := range x.omitted[from][i] {
-			if !hasSameColumns || row <= s.rows.oldEnd && x.omitted[to][i][s.rows.to[row]] != inBase {
+			if inBase > 0 && (!hasSameColumns || row <= s.rows.oldEnd && x.omitted[to][i].Of(s.rows.to.Of(row)) != inBase) {
 				return false
 			}
 		}

@@ -143,7 +143,7 @@ func (p pairing) forward(a Address) (Address, bool) {
 	if s == nil {
 		return a, a.Sheet == ""
 	}
-	a.Sheet, a.Row, a.Column = s.name, s.rows.to[a.Row], s.columns.to[a.Column]
+	a.Sheet, a.Row, a.Column = s.name, s.rows.to.Of(a.Row), s.columns.to.Of(a.Column)
 	return a, a.Key != "" || a.Row > 0 && a.Column > 0
 }
 
@@ -151,7 +151,7 @@ func (p pairing) forward(a Address) (Address, bool) {
 func (p pairing) back(a Address) (Address, bool) {
 	for _, s := range p {
 		if s.name == a.Sheet {
-			a.Sheet, a.Row, a.Column = s.old, s.rows.from[a.Row], s.columns.from[a.Column]
+			a.Sheet, a.Row, a.Column = s.old, s.rows.from.Of(a.Row), s.columns.from.Of(a.Column)
 			return a, a.Key != "" || a.Row > 0 && a.Column > 0
 		}
 	}
@@ -165,10 +165,21 @@ func (p pairing) sheetName(old string) string {
 	return old
 }
 
+// Numbers has for each row or column of one version its number in another, or 0.
+type Numbers []int
+
+// Of returns the number for any line.
+func (all Numbers) Of(line int) int {
+	if line < 0 || line >= len(all) {
+		return 0
+	}
+	return all[line]
+}
+
 // linePairs pairs the rows, or the columns, of two versions of a sheet.
 type linePairs struct {
 	commonLines
-	to, from map[int]int
+	to, from Numbers
 	oldEnd   int // the last line with content in the old version
 }
 
@@ -179,7 +190,7 @@ func pairsOf(x *alignment, isTable bool) linePairs {
 		}
 		return n
 	}
-	l := linePairs{to: map[int]int{}, from: map[int]int{}, oldEnd: end(x.before)}
+	l := linePairs{to: make(Numbers, len(x.before)+1), from: make(Numbers, len(x.after)+1), oldEnd: end(x.before)}
 	for now, old := range x.from[:end(x.after)] {
 		if old >= 0 && old < l.oldEnd {
 			l.to[old+1], l.from[now+1] = now+1, old+1
@@ -205,7 +216,7 @@ func (l *linePairs) span(first, last, limit int, e ending) (int, int) {
 	if first == 0 || len(l.old) == 0 {
 		return first, last
 	}
-	if first == last && l.to[first] > 0 {
+	if first == last && l.to.Of(first) > 0 {
 		return l.to[first], l.to[first]
 	}
 	end, newEnd := l.oldEnd, l.now[len(l.now)-1]

@@ -107,12 +107,12 @@ func (Kind) SplitRows(file []byte, known workbook.SplitBook) (split workbook.Spl
 	}
 
 	split.Styles, split.Texts = v.Part(stylesPart), v.items
-	split.Without = func(omitted []map[int]int) (_ []byte, err error) {
+	split.Without = func(omitted []workbook.Numbers) (_ []byte, err error) {
 		x := workbook.Excerpt{Data: file}
 		for i := 0; i < len(sheets) && err == nil; i++ {
 			if len(omitted[i]) > 0 {
 				v.table = sheets[i]
-				x, err = v.excerpt(i, lists.Map(v.table.rows, func(r rowText) bool { return omitted[i][r.number] == 0 }))
+				x, err = v.excerpt(i, lists.Map(v.table.rows, func(r rowText) bool { return omitted[i].Of(r.number) == 0 }))
 			}
 		}
 		return x.Data, err
@@ -142,6 +142,7 @@ func openVersion(file []byte, sheet int) (v *version, err error) {
 // splitSheet finds the rows of a sheet without parsing their cells. It refuses a sheet whose rows lack
 // numbers, or in which a comment or CDATA could hide the end of a row.
 func splitSheet(text []byte) (s sheetText, err error) {
+	const usualRowBytes = 128
 	data, ok := xmledit.Next(text, 0)
 	for ok && !data.Opens("sheetData") {
 		data, ok = xmledit.Next(text, data.To)
@@ -150,6 +151,7 @@ func splitSheet(text []byte) (s sheetText, err error) {
 		return sheetText{}, errNoExcerpt
 	}
 	s = sheetText{text: text, from: data.To, to: data.To, prefix: xmledit.Prefix(text[data.From:data.To])}
+	s.rows = make([]rowText, 0, len(text)/usualRowBytes)
 	end, last := []byte("</"+s.prefix+"row>"), 0
 	for !data.Empty {
 		t, ok := xmledit.Next(text, s.to)
