@@ -90,6 +90,16 @@ func TryMap[E, R any](all []E, fn func(E) (R, error)) (_ []R, err error) {
 	return results, nil
 }
 
+// Each calls fn for each element, and stops at the first error.
+func Each[E any](all []E, fn func(E) error) error {
+	for _, e := range all {
+		if err := fn(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Put sets a key of a map, which it makes first if it is nil.
 func Put[M ~map[K]V, K comparable, V any](m *M, k K, v V) {
 	if *m == nil {

@@ -63,6 +63,18 @@ func TestTryMapStopsAtAnError(t *testing.T) {
 	}
 }
 
+func TestEachStopsAtAnError(t *testing.T) {
+	var seen []string
+	err := Each([]string{"1", "x", "2"}, func(s string) error {
+		seen = append(seen, s)
+		_, err := strconv.Atoi(s)
+		return err
+	})
+	if err == nil || len(seen) != 2 {
+		t.Errorf("it saw %q, and gave %v", seen, err)
+	}
+}
+
 func TestPutMakesTheMapOnce(t *testing.T) {
 	var m map[string]int
 	Put(&m, "a", 1)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -241,12 +242,7 @@ func (f *fetchJob) fetchParts(children []object.BlobRef) error {
 			ahead.Parts = nil
 		}
 		err := f.withPrefetch(ahead, func() error {
-			for _, c := range children[:n] {
-				if err := f.fetchPart(c); err != nil {
-					return err
-				}
-			}
-			return nil
+			return lists.Each(children[:n], f.fetchPart)
 		})
 		if err != nil {
 			return err

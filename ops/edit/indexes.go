@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/table"
 )
 
@@ -27,12 +28,7 @@ func (ch *schemaChanger) changeIndexes() error {
 		}
 		ch.next.Indexes = slices.Delete(ch.next.Indexes, at, at+1)
 	}
-	for _, want := range ch.req.Indexes {
-		if err := ch.addIndex(want); err != nil {
-			return err
-		}
-	}
-	return nil
+	return lists.Each(ch.req.Indexes, ch.addIndex)
 }
 
 func (ch *schemaChanger) addIndex(want table.Index) error {

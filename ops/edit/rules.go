@@ -14,6 +14,7 @@ import (
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -58,12 +59,7 @@ func (ch *schemaChanger) changeRules() error {
 		}
 		ch.next.Rules = slices.Delete(ch.next.Rules, at, at+1)
 	}
-	for _, want := range ch.req.Rules {
-		if err := ch.addRule(want); err != nil {
-			return err
-		}
-	}
-	return nil
+	return lists.Each(ch.req.Rules, ch.addRule)
 }
 
 func (ch *schemaChanger) addRule(want Rule) error {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/spill"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -143,12 +144,7 @@ func (s *spool) eachPart(fn func([][]table.Spec) error) error {
 // each calls fn with each transaction in order.
 func (s *spool) each(fn func([]table.Spec) error) error {
 	return s.eachPart(func(all [][]table.Spec) error {
-		for _, specs := range all {
-			if err := fn(specs); err != nil {
-				return err
-			}
-		}
-		return nil
+		return lists.Each(all, fn)
 	})
 }
 

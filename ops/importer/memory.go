@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 
+	"aergo/internal/lists"
 	"aergo/ops/query"
 	"aergo/table"
 )
@@ -33,10 +34,5 @@ func (m memoryRows) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 }
 
 func (m memoryRows) Rows(_ context.Context, _, _ string, fn func(query.Row) error) error {
-	for _, row := range m.rows {
-		if err := fn(row); err != nil {
-			return err
-		}
-	}
-	return nil
+	return lists.Each(m.rows, fn)
 }

@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/explain"
 	"aergo/ops/query"
@@ -95,12 +96,7 @@ func (c *choiceCompleter) add(choices []choice) error {
 	if err != nil {
 		return err
 	}
-	for _, s := range specs {
-		if err := c.addSpec(s); err != nil {
-			return err
-		}
-	}
-	return nil
+	return lists.Each(specs, c.addSpec)
 }
 
 // convertChoice returns the chosen value, converted to its column's current type if that is necessary and

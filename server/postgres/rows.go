@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
@@ -164,10 +165,5 @@ func (b *rowBuffer) reset() {
 }
 
 func (b *rowBuffer) send(fn rowFunc) error {
-	for _, row := range b.rows {
-		if err := fn(row); err != nil {
-			return err
-		}
-	}
-	return nil
+	return lists.Each(b.rows, fn)
 }

@@ -153,9 +153,7 @@ func authorise(action sqlite3.AuthorizerActionCode, name, function, _, _ string)
 // fail records an error that a callback returns to SQLite, which would keep only its text. It returns err,
 // which may be nil.
 func (s *Session) fail(err error) error {
-	if s.failed == nil {
-		s.failed = err
-	}
+	s.failed = cmp.Or(s.failed, err)
 	return err
 }
 

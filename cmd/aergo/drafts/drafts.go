@@ -15,6 +15,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/sheet"
 	"aergo/repo"
@@ -144,12 +145,7 @@ func (a *commands) list(d *sheet.Session, all []sheet.Draft) error {
 	if len(all) == 0 {
 		a.UI.Note("nobody has a draft on %s", d.Branch)
 	}
-	for _, f := range all {
-		if err := a.print(f); err != nil {
-			return err
-		}
-	}
-	return nil
+	return lists.Each(all, a.print)
 }
 
 func (a *commands) print(f sheet.Draft) error {

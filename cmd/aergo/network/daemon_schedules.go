@@ -8,6 +8,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/server/daemon"
 	"aergo/server/mirror"
 )
@@ -34,12 +35,7 @@ succeeded, failed or left conflicts, when it last ran, and when it runs next.`,
 			if len(all) == 0 {
 				a.UI.Note("no daemon has run schedules in %s", at)
 			}
-			for _, s := range all {
-				if err := a.printSchedule(s); err != nil {
-					return err
-				}
-			}
-			return nil
+			return lists.Each(all, a.printSchedule)
 		},
 	}
 	cli.HostFlags(&config, &root, c)
