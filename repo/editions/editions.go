@@ -58,19 +58,12 @@ type fromEdition1 struct {
 	// BatchExtensions lets a batch state that it refers to long values, which are stored outside their rows,
 	// and that a merge created it.
 	BatchExtensions bool
-	// SlashInNames allows a slash in the name of a branch or tag.
-	SlashInNames bool
 
 	// The following rules concern tables.
 
 	// LongValues stores large values outside their row, and raises the limits on a row's size and on the
 	// number of fields in an operation.
 	LongValues bool
-	// FileColumns allows columns of type file.
-	FileColumns bool
-	// ColumnMetadata lets a schema record more than a column's type and position: an ID that survives
-	// renaming, whether the type was inferred, and whether the column was dropped.
-	ColumnMetadata bool
 	// ScalarsInText lets a text column accept numbers and booleans.
 	ScalarsInText bool
 	// IncrementsNull lets an increment treat NULL as zero, instead of failing.
@@ -97,10 +90,7 @@ type fromEdition1 struct {
 var allOfEdition1 = fromEdition1{
 	NamedInHeader:      true,
 	BatchExtensions:    true,
-	SlashInNames:       true,
 	LongValues:         true,
-	FileColumns:        true,
-	ColumnMetadata:     true,
 	ScalarsInText:      true,
 	IncrementsNull:     true,
 	SchemaDependencies: true,
@@ -159,8 +149,6 @@ type fromEdition2 struct {
 	// predicted: the prediction does not assume that a query finds a row. Prediction for the second version
 	// never assumes that.
 	CautiousPrediction bool
-	// RenewsCalls lets the author of an excluded call sign it again.
-	RenewsCalls bool
 	// BuiltinContracts adds the contracts that are written in Go, such as the one that keeps links to other
 	// ledgers, and reserves their tables.
 	BuiltinContracts bool
@@ -202,7 +190,6 @@ var allOfEdition2 = fromEdition2{
 	ContractLanguages:  true,
 	GuardedContracts:   true,
 	CautiousPrediction: true,
-	RenewsCalls:        true,
 	BuiltinContracts:   true,
 	Handovers:          true,
 	PermanentNames:     true,

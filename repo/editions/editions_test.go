@@ -13,15 +13,15 @@ import (
 // that is released must keep its entry.
 var introduced = [Latest + 1][]string{
 	Edition1: {
-		"BatchExtensions", "ColumnMetadata", "ComparesStates", "FileColumns", "IncrementsNull", "LogicLanguages",
+		"BatchExtensions", "ComparesStates", "IncrementsNull", "LogicLanguages",
 		"LongValues", "NamedInHeader", "RecordsConflicts", "RevisitsExclusions", "ScalarsInText",
-		"SchemaDependencies", "SlashInNames", "TableRules",
+		"SchemaDependencies", "TableRules",
 	},
 	Edition2: {
 		"AccessLists", "AdditionalKeys", "Amendments", "BlockTime", "BuiltinContracts", "CautiousPrediction",
 		"CellMerge", "ContractLanguages", "ExtendedTypes", "FollowsUpstream", "GuardedContracts", "Handovers",
 		"Indexes", "MixedTransactions", "NeedsUpgrade", "PermanentNames", "Proposals", "ProtectedBranches",
-		"RenewsCalls", "RetriesWaiting", "StepLimits", "WritersSeal",
+		"RetriesWaiting", "StepLimits", "WritersSeal",
 	},
 	Edition3: {
 		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "SchemaNotes",
