@@ -290,8 +290,9 @@ func TestOnlyTheCommandSeesTheTerminal(t *testing.T) {
 		"os.Args", "os.Exit", "os.Getenv", "os.LookupEnv", "os.Environ", "os.Stdin", "os.Stdout", "os.Stderr", "os.Getwd", "os.Chdir",
 		"fmt.Print", "fmt.Printf", "fmt.Println",
 	}
+	exempt := []string{"cmd", "internal/test/evmtest", "internal/test/random", "internal/test/testdata/goshim", "internal/test/tier"}
 	for _, s := range sources(t) {
-		if s.isTest() || isIn(s.folder(), "cmd", "internal/test/evmtest", "internal/test/random", "internal/test/tier") {
+		if s.isTest() || isIn(s.folder(), exempt...) {
 			continue
 		}
 		ast.Inspect(s.file, func(n ast.Node) bool {
