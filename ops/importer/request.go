@@ -94,12 +94,13 @@ func (req *Request) checkComplete(f File, out *Result, atEnd change.List) error 
 // isAtEnd reports whether a change is that of a file's unended last line, or removes a row that would follow
 // its last line in the order of keys. Other formats than lines show a cut by themselves.
 func (f File) isAtEnd(c *format.Change) bool {
-	dialect := f.Rows.Dialect()
 	if !f.Reading.IsText() && f.Format != linesName || f.Rows.Len() == 0 {
 		return false
 	}
-	if !dialect.Unended {
-		return c.Removed && !dialect.Unsorted && bytes.Compare(c.Tuple, f.rowAt(f.Rows.Len()-1, true).tuple) > 0
+	order, n := f.Rows.InputOrder(), f.Rows.Len()
+	endsSorted := n == 1 || order[n-1] == order[n-2]+1 && 10*(n-1-order[n-1]) <= n // a few rows may be elsewhere
+	if !f.Rows.Dialect().Unended {
+		return c.Removed && endsSorted && bytes.Compare(c.Tuple, f.lastRow().tuple) > 0
 	}
 	last := f.lastRow()
 	if !c.Removed {
@@ -107,7 +108,7 @@ func (f File) isAtEnd(c *format.Change) bool {
 	}
 	differs := func(cell format.FieldChange) bool { return !begins(cell.Before, cellIn(last.data, cell.Name)) }
 	isReplaced := f.HidesKey() && !slices.ContainsFunc(c.Fields, differs) // without a key, a cut line is a new row
-	return isReplaced || !dialect.Unsorted && bytes.Compare(c.Tuple, last.tuple) > 0
+	return isReplaced || endsSorted && bytes.Compare(c.Tuple, last.tuple) > 0
 }
 
 // cutsLastCell reports whether a change leaves only the beginning of a value in the file's last column. A cut
