@@ -164,7 +164,7 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 		return nil, err
 	}
 	if e.stated.revision == "" && e.stampedAt != "" && e.isDated { // the stamp tells the columns and the form too
-		e = &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, stated: statedBase{e.stated.answer, e.stampedAt}}
+		e = &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, stated: statedBase{e.stated.answer, e.stampedAt, e.stated.isJob}}
 		return cp.compareWithCopy(ctx, name, e, data, asIs, mayBeOld)
 	}
 	e.findDeletedColumns(view)

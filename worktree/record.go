@@ -76,7 +76,7 @@ func (t *Tree) RecordHandout(ctx context.Context, tableName string, h record.Han
 // askAboutErased sets e.question if the edits bring back erased values. No edit then counts until the user
 // has answered.
 func (cp *comparer) askAboutErased(ctx context.Context, w *record.File, e *edits, answer copies.Answer) error {
-	if len(e.Changes) == 0 || answer == copies.After || cp.contents.IsInMemory() {
+	if len(e.Changes) == 0 || answer == copies.After && !e.stated.isJob || cp.contents.IsInMemory() {
 		return nil
 	}
 	erased, err := ReadErased(ctx, cp.api.API, cp.repository, w.Table)

@@ -45,6 +45,8 @@ type Request struct {
 	AsIs bool
 	// Answer answers the question about a file that may be outdated.
 	Answer copies.Answer
+	// IsGenerated says that a job gives the Answer, which therefore does not hold for erased values.
+	IsGenerated bool
 	// Ask, if set, is called for such a question.
 	Ask Asker
 	// Base is the revision from which the edits started, if the user knows it.
@@ -91,7 +93,7 @@ type Request struct {
 	Looks tracking.Side
 }
 
-func (req *Request) statedBase() statedBase { return statedBase{req.Answer, req.Base} }
+func (req *Request) statedBase() statedBase { return statedBase{req.Answer, req.Base, req.IsGenerated} }
 
 // readingOf returns the request's read settings for a file, with the format that its name implies.
 func (req *Request) readingOf(name string) (r ReadSettings) {

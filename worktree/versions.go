@@ -24,6 +24,7 @@ import (
 type statedBase struct {
 	answer   copies.Answer
 	revision string
+	isJob    bool // see Request.IsGenerated
 }
 
 // recordAsStated returns w with the columns that were added or renamed since the stated version.

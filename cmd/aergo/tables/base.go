@@ -124,7 +124,7 @@ func (a Commands) importInto(ctx context.Context, r repo.API, in io.Reader, o im
 		return done, cli.Usagef("name exactly one file, and give its --format; or leave --base out",
 			"import: --base needs a single file of a known format")
 	}
-	if !o.asIs {
+	if !o.unerases {
 		folder, _ := a.Find() // the repository is open
 		if o.Erased, err = worktree.ReadErased(ctx, r, folder, o.Table); err != nil {
 			return done, err

@@ -34,6 +34,7 @@ type importOptions struct {
 	files     []string
 	base      string // revision that the file was written from
 	asIs      bool   // the table is its base
+	unerases  bool   // it may bring erased values back
 	generated *bool  // nil unless it is given
 	given     string // the other options, as a hint repeats them
 	hasFolder bool   // one of the files is a folder of parts
@@ -96,7 +97,7 @@ as by aergo add, unless you give --key.`,
 				o.Null = &null
 			}
 			o.generated, o.given = readGenerated(c), repeatOptions(c, "table", "base", "as-is", "generated", "max-removed")
-			o.asIs = o.asIs || o.generated != nil && *o.generated
+			o.unerases, o.asIs = o.asIs, o.asIs || o.generated != nil && *o.generated
 			if o.Types, err = parseColumnTypes(types); err != nil {
 				return err
 			}

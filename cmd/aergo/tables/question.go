@@ -44,7 +44,7 @@ func (o *baseOptions) read(c *cobra.Command, req *worktree.Request) error {
 	case o.both:
 		req.Answer = copies.Both
 	case o.generated != nil && *o.generated:
-		req.Answer = copies.After
+		req.Answer, req.IsGenerated = copies.After, true
 	}
 	return nil
 }
