@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/branch"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/proposals"
 	"aergo/consensus/directory"
@@ -42,6 +43,14 @@ func (d *proposalsAPI) Remotes(context.Context) ([]repo.RemoteInfo, error) { ret
 
 func (d *proposalsAPI) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
 	return d.branches, "master", nil
+}
+
+// Resolve knows the repository's own proposals, if it has any, and those of origin.
+func (d *proposalsAPI) Resolve(_ context.Context, rev string) (branch.Block, error) {
+	if rev == "origin/"+string(proposal.Branch) || rev == string(proposal.Branch) && len(d.branches) > 0 {
+		return branch.Block{}, nil
+	}
+	return branch.Block{}, repo.ErrNoRevision
 }
 
 func (d *proposalsAPI) Fetch(_ context.Context, remote string, _ ref.Name) (repo.FetchResult, error) {
