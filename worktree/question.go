@@ -64,7 +64,7 @@ func (e *edits) questionAbout(name string) *copies.Question {
 // the question comes up again until it is answered.
 func (t *Tree) planAgreed(ctx context.Context, p *plan, e *edits, req Request) error {
 	q := e.questionAbout(p.Path)
-	if req.Answer != "" {
+	if req.Answer != "" && !req.IsGenerated {
 		err := fmt.Errorf("%s: %w, and that version is no longer kept", q.File, copies.ErrQuestion)
 		return hint.With(err, "copy the file, discard its edits with aergo restore FILE; then repeat them")
 	}
