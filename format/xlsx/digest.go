@@ -128,10 +128,11 @@ func (d *digester) describeStyle(xf *xmledit.Node) string {
 	text := cmp.Or(d.codes[id], id) + d.describe(&xmledit.Node{
 		Name: xf.Name, Raw: xmledit.Without(xf.Raw, "numFmtId", "fontId", "fillId", "borderId", "xfId"), Children: xf.Children,
 	})
+	parts := []string{text}
 	for _, name := range styleLists() {
-		text += d.describe(at(d.lists[name], cmp.Or(xf.Get(name+"Id"), "0")))
+		parts = append(parts, d.describe(at(d.lists[name], cmp.Or(xf.Get(name+"Id"), "0"))))
 	}
-	return text
+	return strings.Join(parts, "")
 }
 
 // styleName returns the named style on which a cell's style is based, or "" for the default.

@@ -86,9 +86,10 @@ func (Kind) SplitRows(file []byte, known workbook.SplitBook) (split workbook.Spl
 	}
 
 	var text, resolved []byte
+	var ok bool
 	isAlike := len(known.Sheets) == len(sheets) && slices.EqualFunc(known.Texts, v.items, bytes.Equal)
 	for n, s := range sheets {
-		rows, cellEnd, ok := make([]workbook.RawRow, len(s.rows)), []byte("</"+s.prefix+"c>"), false
+		rows, cellEnd := make([]workbook.RawRow, len(s.rows)), []byte("</"+s.prefix+"c>")
 		for i, r := range s.rows {
 			if isAlike && i < len(known.Sheets[n]) && bytes.Equal(known.Sheets[n][i].XML, s.of(r)) {
 				rows[i] = known.Sheets[n][i]

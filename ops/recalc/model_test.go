@@ -98,7 +98,9 @@ func makeOddBook(t *testing.T) []byte {
 
 func (o *office) request(name string, edits []Edit) Request {
 	reader, rev := query.NewReader(o.r.Inside()), repotest.Head(o.t, o.r).String()
-	return Request{Reader: reader, Formats: o.formats.At(reader, rev), Rev: rev, Table: name, Edits: edits, Wait: time.Minute, WantsLists: true}
+	return Request{
+		Reader: reader, Formats: o.formats.At(reader, rev), Rev: rev, Table: name, Edits: edits, Wait: time.Minute, WantsLists: true,
+	}
 }
 
 func (o *office) quickly(name string, edits []Edit) *Table {

@@ -46,8 +46,8 @@ type rowFilter struct {
 	words   []wordTest
 	tests   []valueTest
 
-	text, folded []byte
-	found        []bool
+	text  []byte
+	found []bool
 }
 
 // wordTest is a filter on rows. It looks for a word, in lower case and without accents, in the given columns.
